@@ -5,6 +5,7 @@
  * if any of its forms does. The index (services/indexes/search/tokens.ts) must return every text that a form matches.
  */
 import {
+  decodePercentEscapes,
   GAP,
   isDigitAt,
   isLetterAt,
@@ -22,6 +23,7 @@ import {
   type SearchableMessage,
   type Snippet,
 } from './search-normalization.ts';
+import { listVerbForms } from './verb-forms.ts';
 
 export interface Form {
   /** The normalized pieces, without joiners. They must occur in this order, with only spaces or punctuation between them. */
@@ -112,10 +114,14 @@ function buildWordForms(typed: string): Term {
   const singular = UMLAUT_PLURAL.exec(word)?.[1];
   if (singular !== undefined) inflected.push(getSpellings(singular)[0] ?? '');
   const short = words.filter((each) => /^\p{L}{3}$/u.test(each) && !isUnspaced(each));
+  const verbs = words.flatMap(listVerbForms).filter((each) => !inflected.includes(each));
+  const extensions = spellings.flatMap((each) => /^\*(\.[\p{L}\p{N}].*)/u.exec(each)?.[1] ?? []);
   return [
     ...[...new Set([...spellings, ...spaced])].flatMap((each) => buildForm(each, 'prefix')),
     ...short.flatMap((each) => buildForm(each, 'suffix')),
     ...[...new Set(inflected)].flatMap((each) => buildForm(each, 'inflection')),
+    // These match only whole words, so that `rating` does not find `migrate`, and `*.js` does not find `a.json`.
+    ...[...new Set([...verbs, ...extensions])].flatMap((each) => buildForm(each, 'phrase')),
   ];
 }
 
@@ -146,12 +152,15 @@ function isSelfDelimiting(piece: string): boolean {
   return isUnspaced(piece) || /^\p{Extended_Pictographic}/u.test(piece);
 }
 
-/** Returns the message's text, followed by a second version that includes the target URLs of its links. */
+/** Returns the message's text, then a version with the target URLs of its links, and then that version decoded. */
 export function toSearchableTexts(message: SearchableMessage): readonly SearchableText[] {
   const shown = getSearchText(message);
   const hidden = getLinkTargets(message).filter((url) => !shown.includes(url));
-  const texts = hidden.length === 0 ? [shown] : [shown, [shown, ...hidden].join('\n')];
-  return texts.map((text) => ({ text, spellings: getSpellings(text) }));
+  const whole = [shown, ...hidden].join('\n');
+  const texts = [shown, whole, decodePercentEscapes(whole)];
+  return texts
+    .filter((text, i) => text !== texts[i - 1])
+    .map((text) => ({ text, spellings: getSpellings(text) }));
 }
 
 /** Returns a snippet of the first text that contains all terms, or undefined if there is no such text. */

@@ -122,6 +122,7 @@ async function main(): Promise<void> {
     ['clients/sdk/src/protocol/name-search.ts', generateCopy('core/name-search.ts')],
     ['clients/sdk/src/protocol/normalize-unicode.ts', generateCopy('core/normalize-unicode.ts')],
     ['clients/sdk/src/protocol/message-query.ts', generateCopy('core/message-query.ts')],
+    ['clients/sdk/src/protocol/verb-forms.ts', generateCopy('core/verb-forms.ts')],
     [
       'clients/sdk/src/protocol/search-normalization.ts',
       generateCopy('core/search-normalization.ts'),

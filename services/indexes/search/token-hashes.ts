@@ -3,6 +3,7 @@
  * contains a given word.
  */
 import {
+  decodePercentEscapes,
   isOfKind,
   kindLabel,
   getLinkTargets,
@@ -75,6 +76,8 @@ export class TokenHashes {
   addMessage(message: SearchableMessage, hashes: Pick<HashSet, 'add'>): number {
     const text = [getSearchText(message), ...getLinkTargets(message)].join('\n');
     this.#words.addText(text, hashes);
+    const decoded = decodePercentEscapes(text);
+    if (decoded !== text) this.#words.addText(decoded, hashes);
     hashes.add(this.hash(senderLabel(message.senderUserId)));
     for (const kind of SEARCH_KINDS)
       if (isOfKind(message, kind)) hashes.add(this.hash(kindLabel(kind)));

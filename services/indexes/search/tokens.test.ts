@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { findSnippet, parseQuery, toSearchableTexts } from '../../../core/message-query.ts';
+import { decodePercentEscapes } from '../../../core/search-normalization.ts';
 import { SEARCH_CASES, textMessage } from '../../../core/testing/search-cases.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import { ShortHmac } from './short-hmac.ts';
 import { TokenHashes } from './token-hashes.ts';
-import { tokenizeText } from './tokens.ts';
+import { tokenizeQuery, tokenizeText } from './tokens.ts';
 
 const HASHES = new TokenHashes(new Uint8Array(32));
 
@@ -69,6 +70,25 @@ describe('search index tokens', () => {
       assert.ok(end <= text.length, context);
     }
     assert.ok(matched > 200, `${matched} matches`);
+  });
+
+  it('from before links were decoded cover unaccented words of three or more letters', () => {
+    const stored = new Set(tokenizeText('https://example.org/My%20Tax%20Plan%20migrating.pdf'));
+    for (const forms of tokenizeQuery('tax plan migrate *.pdf', []))
+      assert.ok(forms.some((form) => form.every((token) => stored.has(token))));
+  });
+
+  it('cover any encoded character, even among invalid bytes', () => {
+    const random = seededRandom(deriveSeed(9)).unit;
+    const pickByte = (): string => `%${Math.floor(128 + random() * 128).toString(16)}`;
+    for (let turn = 0; turn < 2000; turn++) {
+      const char = String.fromCodePoint(Math.floor(0x110000 ** random()));
+      if (/[\p{Cc}\p{Cs}\p{Cf}]/u.test(char)) continue;
+      const noise = Array.from({ length: 12 }, pickByte).join('');
+      const text = `${noise}%20${encodeURIComponent(char)}`;
+      assert.ok(decodePercentEscapes(text).endsWith(` ${char}`), text);
+      if (turn < 100) assert.ok(isCandidate(char, text), text);
+    }
   });
 
   it('exclude texts that only resemble the query', () => {

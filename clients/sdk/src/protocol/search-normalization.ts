@@ -93,6 +93,10 @@ const JOINING = /[-'](?:(?<=[\p{L}\p{M}].)(?=[\p{L}\p{N}])|(?<=\p{N}.)(?=\p{L}))
 const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
 const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LINK = /https?:\/\/|\bwww\./i;
+/** One percent-encoded character. Only valid UTF-8 matches, because a failure to decode is slow. */
+const PERCENT_ENCODED =
+  /%[0-7][\da-f]|(?:%c[2-9a-f]|%d[\da-f]|(?:%e0%[ab]|%ed%[89]|%e[1-9abcef]%[89ab]|(?:%f0%[9ab]|%f[1-3]%[89ab]|%f4%8)[\da-f]%[89ab])[\da-f])%[89ab][\da-f]/gi;
+const CONTROL = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/u;
 const SNIPPET_UNITS = 160;
 /** The context that a snippet shows before the first match. */
 const LEAD_UNITS = 40;
@@ -116,6 +120,14 @@ export function getSearchText({ content }: SearchableMessage): string {
 /** The URLs of the message's link entities. */
 export function getLinkTargets({ content }: SearchableMessage): readonly string[] {
   return content?.message?.text?.entities?.flatMap(({ url }) => url || []) ?? [];
+}
+
+/** Decodes links and file names such as `Budget%20Plan.xlsx`. Control characters become spaces. */
+export function decodePercentEscapes(text: string): string {
+  if (!text.includes('%')) return text;
+  return text.replace(PERCENT_ENCODED, (encoded) =>
+    decodeURIComponent(encoded).replace(CONTROL, ' '),
+  );
 }
 
 export function isMedia({ mimeType = '' }: { readonly mimeType?: string }): boolean {

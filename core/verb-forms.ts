@@ -1,0 +1,62 @@
+/** Derives the forms of a regular English verb from its spelling. Some results are not words, and so match nothing. */
+
+/** One syllable that doubles its last letter, as in `hop` and `hopping`. The stem of `hoping` must have lost an `e`. */
+const SHORT_STEM = /^(?:qu|[^aeiou])*[aeiou][^aeiouwxy]$/;
+/** Whether a longer stem doubles its last letter depends on stress: `committed`, but `visited`. */
+const MAY_DOUBLE = /[^aeiou][aeiou][glmnprt]$/;
+const DOUBLED = /..([bdgmnprt])\1$|[aeiou].+[eo]ll$/;
+const TAKES_ES = /(?:[sxzo]|[cs]h)$/;
+const VOWEL = /[aeiouy]/;
+/** Common words whose apparent stem is an unrelated word. */
+const NOT_VERBS =
+  /^(?:news|evening|earring|herring|inning|outing|wicked|sees|bees|fees|seeing|being)$/;
+
+/** Returns the forms of a lowercase word that do not start with the word itself. */
+export function listVerbForms(word: string): readonly string[] {
+  if (!/^[a-z]{3,24}$/.test(word) || NOT_VERBS.test(word)) return [];
+  return deriveForms(word).filter((form) => !form.startsWith(word));
+}
+
+function deriveForms(word: string): readonly string[] {
+  const beforeY = /^(.*[^aeiou])(?:ie[sd]|ying)$/.exec(word)?.[1];
+  if (beforeY !== undefined) return conjugate(beforeY + (beforeY.length === 1 ? 'ie' : 'y'));
+  // `agreed` is a past tense, but `seed` is not.
+  if (word.endsWith('eed')) return word.length > 4 ? conjugate(word.slice(0, -1)) : [];
+  const stem = /^(.{2,})(?:ed|ing)$/.exec(word)?.[1];
+  if (stem !== undefined && VOWEL.test(stem)) {
+    if (stem.endsWith('e')) return conjugate(stem);
+    return [...listBases(stem).flatMap(listPresentForms), ...listParticiples(stem)];
+  }
+  return conjugate(/^(.{2,}[^s])s$/.exec(word)?.[1] ?? word);
+}
+
+/** Returns the verbs that can have this stem before `ed` or `ing`. */
+function listBases(stem: string): readonly string[] {
+  if (DOUBLED.test(stem)) return [stem, stem.slice(0, -1)];
+  if (SHORT_STEM.test(stem)) return [`${stem}e`];
+  return /(?:[aiowxy]|[^aeiou][dkp])$/.test(stem) && !/y.$/.test(stem)
+    ? [stem]
+    : [stem, `${stem}e`];
+}
+
+function conjugate(base: string): readonly string[] {
+  const beforeY = /^(.*[^aeiou])(?:y|ie)$/.exec(base)?.[1];
+  if (beforeY !== undefined) return [base, `${beforeY}ies`, `${beforeY}ied`, `${beforeY}ying`];
+  if (base.endsWith('ee')) return [...listPresentForms(base), `${base}d`, `${base}ing`];
+  const doubled = base + base.slice(-1);
+  const stems = SHORT_STEM.test(base)
+    ? [doubled]
+    : [base.replace(/e$/, ''), ...(MAY_DOUBLE.test(base) ? [doubled] : [])];
+  return [
+    ...listPresentForms(base),
+    ...stems.filter((stem) => VOWEL.test(stem)).flatMap(listParticiples),
+  ];
+}
+
+function listPresentForms(base: string): readonly string[] {
+  return [base, base + (TAKES_ES.test(base) ? 'es' : 's')];
+}
+
+function listParticiples(stem: string): readonly string[] {
+  return [`${stem}ed`, `${stem}ing`];
+}
