@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { DEFER_MS_MAX } from '../services/indexes/search/backlog.ts';
 import { gauge } from '../core/observe.ts';
 import { writeNodeCertificate } from '../cluster/links/certificate-files.ts';
 import { generateAuthority } from '../cluster/links/node-certificates.ts';
@@ -31,7 +30,7 @@ describe('node self-diagnosis', () => {
   it('reports nothing when healthy, and ignores a single slow sync', () => {
     const well = {
       parley_push_places_away: 0,
-      parley_search_lag_seconds: DEFER_MS_MAX / 1000 + 60,
+      parley_search_lag_seconds: 600,
     };
     assert.equal(describeProblems(well, [250]), '');
   });

@@ -69,6 +69,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
   'channel-search': { messages: 1_000_000, channels: 500 },
+  'live-search': { rate: 100, channels: 500, seconds: 120 },
   'node-share': { connections: 35_000, rate: 500, warm: 10, turns: 3 },
   'import-job': { messages: 200_000 },
   'import-growth': { messages: 200_000 },
@@ -235,8 +236,7 @@ function prepareServer(
     online: ONLINE_SETTINGS,
     'conversation-query': { PARLEY_RATE_LIMITS: 'off' },
     'idle-applications': { PARLEY_RATE_LIMITS: 'off', PARLEY_WEBHOOK_PRIVATE: 'on' },
-    // Indexing starts at once, so that the scenario does not wait for deferred conversations.
-    'channel-search': { PARLEY_SEARCH_LAZY_RATE: '10000000' },
+    'live-search': { PARLEY_RATE_LIMITS: 'off' },
     'thread-open': { PARLEY_RATE_LIMITS: 'off' },
   };
   const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? setUpTls() : {}) };
@@ -449,7 +449,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'channels',
       10_000,
-      'channels to create (channel-directory; channel-search: 500)',
+      'channels to create (channel-directory; channel-search, live-search: 500)',
     ),
   )
   .addOption(
@@ -557,7 +557,7 @@ const program: Command = new Command('bench')
       );
     if (name === 'decode-budget' && ['url', 'against'].some(isGiven))
       program.error('decode-budget runs without a server: remove --url and --against');
-    if (['team', 'node-share'].includes(name) && options.rate === 0)
+    if (['team', 'node-share', 'live-search'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'availability') process.exitCode = await runAvailability(options);

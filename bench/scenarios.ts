@@ -25,6 +25,7 @@ import { runQuiet } from './quiet.ts';
 import { runResize } from './resize.ts';
 import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
+import { runLiveSearch } from './live-search.ts';
 import { runSearch } from './search.ts';
 import { runSpread } from './spread.ts';
 import { runTeam } from './team.ts';
@@ -222,5 +223,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   presence: runPresence,
   search: runSearch,
   'channel-search': runChannelSearch,
+  'live-search': runLiveSearch,
   findable: (server, options) => runFindable(server, options, buildPairLoads),
 };

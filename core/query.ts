@@ -75,3 +75,5 @@ export function advancesSyncPosition(method: number): boolean {
 export const LOGGED_WITH_APPLICATIONS: number = 1 << 30;
 /** Another such bit. The reader builds an event for each member, so a page has fewer rows of large groups. */
 export const LOGGED_PER_MEMBER: number = 1 << 29;
+/** Selects every body kind, in every application. */
+export const LOGGED_ALL_ROWS: number = LOGGED_WITH_APPLICATIONS | ((1 << 24) - 1);

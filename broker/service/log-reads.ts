@@ -1,6 +1,6 @@
 /**
  * Reads the entries appended to a shard, so that they can be published to the topics that other services consume
- * (services/backend/events). Returns full rows and current markers.
+ * (services/backend/events) and indexed for search. Returns full rows and current markers.
  */
 import { BUILT_IN } from '../../core/application.ts';
 import { IdMap } from '../../core/id-map.ts';

@@ -26,13 +26,7 @@ import {
 } from './measure-machine.ts';
 import { readSimulatedCounts } from './simulated-counts.ts';
 import { computeTraffic } from './traffic.ts';
-import {
-  computeDeferredSearchWork,
-  mapParts,
-  computeSearchWork,
-  sumBy,
-  computeWork,
-} from './work.ts';
+import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
 
 const DIRECTS: MessageMix = { groupShare: 0, groupMembers: 10, marks: 0 };
 /** Synthetic costs, so that these tests do not depend on a measurement. */
@@ -148,20 +142,6 @@ describe('cluster traffic', () => {
       assertNear(countSlabs({ urgent, deferrable }, 17, 0), slabs / seconds, 0.05);
       assert.equal(countSlabs({ urgent, deferrable }, 16, 0), all);
     }
-  });
-
-  it('saves search reads only while indexing is deferred and the backlog has room', () => {
-    const getReadShare = (messagesPerSecond: number): number => {
-      const demand = { messagesPerSecond, connections: 0 };
-      const { messages = 0 } = computeDeferredSearchWork(
-        { nodes: 1, shards: 16, replicas: 1 },
-        demand,
-      );
-      return messages / messagesPerSecond;
-    };
-    assert.equal(getReadShare(5), 1);
-    assertNear(getReadShare(100), 1 / 1.75);
-    assertNear(getReadShare(10_000), 1, 0.01);
   });
 });
 

@@ -47,7 +47,6 @@ import {
   PARTS,
   THREADS,
   mapParts,
-  computeDeferredSearchWork,
   computeSearchWork,
   sumBy,
   computeWork,
@@ -379,7 +378,7 @@ function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Lo
 function countRowWrites(question: NodeRequest, shape: Topology, demand: Required<Demand>): number {
   const { messages = 0 } =
     question.habits.hasSearch && !question.steps.includes('search')
-      ? computeDeferredSearchWork(shape, demand)
+      ? computeSearchWork(shape, demand)
       : {};
   // A busy shard's journal position is saved about once a second.
   const positions = Math.min(shape.shards, demand.messagesPerSecond);
@@ -497,9 +496,7 @@ function computeSearchCores(
 ): Record<Part, number> {
   return mapParts((part) => {
     if (!habits.hasSearch || (part === 'database' && steps.includes('search'))) return 0;
-    // The main thread tokenizes every message, however long it has waited.
-    const compute = part === 'main' ? computeSearchWork : computeDeferredSearchWork;
-    return computeCores(compute(shape, demand), costs.searchUs[part]);
+    return computeCores(computeSearchWork(shape, demand), costs.searchUs[part]);
   });
 }
 

@@ -63,8 +63,6 @@ const SETTINGS = {
   PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
   PARLEY_WAL_RESERVE_BYTES: '1048576',
   PARLEY_PUSH_PRIVATE: 'on',
-  // Deferred indexing would start after the trial has ended.
-  PARLEY_SEARCH_LAZY_RATE: String(CONFIG_TABLE.searchLazyRate.max),
   UV_THREADPOOL_SIZE: '16',
 };
 const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;

@@ -10,7 +10,6 @@ import { HEARTBEAT_MS as PRESENCE_MS } from '../../api/runtime/presence/local-us
 import { PROGRESS_LINKS_MAX } from '../../broker/runtime/links/gateways.ts';
 import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/indexes/search/backlog.ts';
 import {
   countBatches,
   countCalls,
@@ -78,8 +77,6 @@ const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
 const PROGRESS_PER_SECOND = 1000 / PROGRESS_MS;
 /** The assumed cost of one user's presence report, relative to a marker. */
 const PRESENCE_MARKS = 0.3;
-/** The assumed time between two messages of an active conversation. */
-const REPLY_SECONDS = 300;
 /** The assumed share of connects that have no sync token. */
 const FIRST_CONNECT_SHARE = 0.02;
 /** The users who watch each user's presence, as in the simulation. */
@@ -246,13 +243,4 @@ export function computeSearchWork(
   { messagesPerSecond }: Demand,
 ): Units {
   return { seconds: shards / nodes, messages: messagesPerSecond / nodes };
-}
-
-/** Like `computeSearchWork`, but a busy node defers indexing, so that one read and one write can cover several messages. */
-export function computeDeferredSearchWork(shape: Topology, demand: Demand): Units {
-  const { messages = 0, ...work } = computeSearchWork(shape, demand);
-  if (messages <= CONFIG_TABLE.searchLazyRate.default) return { ...work, messages };
-  // A conversation waits for between half and all of the limit, unless the backlog is full.
-  const reads = messages / (1 + (0.75 * DEFER_MS_MAX) / 1000 / REPLY_SECONDS);
-  return { ...work, messages: Math.max(reads, messages - ENTRIES_MAX / REPLY_SECONDS) };
 }

@@ -4,7 +4,7 @@ import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError, ignoreReason } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
-import { QUERY, type QueryMethod } from '../../core/query.ts';
+import { LOGGED_ALL_ROWS, QUERY, type QueryMethod } from '../../core/query.ts';
 import { countShards, listShardBatches, type ShardCount } from '../../core/shard-count.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
@@ -241,6 +241,8 @@ export class BrokerClient {
     const journal = this.#createJournal({ withHeads: true });
     return {
       readChanges: (shard, after) => journal.readChanges(shard, after),
+      readLog: (shard, after) =>
+        this.query('Link.Logged', getSettingsKey(shard), { shard, after, kinds: LOGGED_ALL_ROWS }),
       readChanged: this.#createQuery('Link.Changed'),
       readTail: this.#createQuery('Link.Tail'),
       getShardCount: () => this.#stores.shardCount,

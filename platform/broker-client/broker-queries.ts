@@ -3,6 +3,7 @@ import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   ChangedAnswer,
   ChangedQuery,
+  LoggedAnswer,
   StandingAnswer,
   NoticesAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -41,6 +42,8 @@ export interface ConversationPages {
 export interface SearchQueries {
   /** Includes each conversation's newest and oldest row. */
   readonly readChanges: Journal['readChanges'];
+  /** Returns a page of the shard's rows after a journal position, of every kind and application. */
+  readonly readLog: (shard: number, after: number) => Promise<Plain<LoggedAnswer>>;
   readonly readChanged: PageQuery<ChangedQuery, ChangedAnswer>;
   readonly readTail: PageQuery<TailQuery, TailAnswer>;
   /** Changes before any response that depends on a split. */

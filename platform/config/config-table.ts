@@ -889,7 +889,7 @@ export const CONFIG_TABLE = {
     10,
     'messages/s',
     { min: 0, max: 10_000_000 },
-    'Message rate, in the shards that a node indexes, above which the node [defers search indexing](../concepts/search.md#search-index) by up to five minutes to save CPU time. New messages remain searchable. If 0, indexing is always deferred.',
+    'Deprecated and ignored. It is still accepted so that older configurations keep working. Messages are [indexed within seconds](../concepts/search.md#search-index).',
   ),
   assistantUrl: text(
     '',

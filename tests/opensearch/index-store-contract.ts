@@ -2,8 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'mocha';
+import { NO_ID } from '../../core/command.ts';
+import { BODY_KIND, encodeRow } from '../../core/row.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
+import { LoggedAnswerSchema, type LoggedAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { Backlog } from '../../services/indexes/search/backlog.ts';
 import type { buildFilter } from '../../services/indexes/search/bloom-filter.ts';
 import type { IndexStore, PartMatch, SearchScope } from '../../services/indexes/search/contract.ts';
 import { SearchIndexer } from '../../services/indexes/search/indexer.ts';
@@ -25,18 +29,22 @@ export class IndexedConversation {
   firstKept = 1;
   readonly #subject: StoreUnderTest;
   readonly #rows: { body?: string | undefined; changedBy: number }[] = [];
+  /** Each row's text as it was sent, or undefined for an edit or a deletion. */
+  readonly #logged: (string | undefined)[] = [];
 
   constructor(subject: StoreUnderTest) {
     this.#subject = subject;
   }
 
   send(...texts: readonly string[]): this {
+    this.#logged.push(...texts);
     this.#rows.push(...texts.map((body) => ({ body, changedBy: 0 })));
     return this;
   }
 
   /** Without a body, deletes the message. */
   edit(sequence: number, body?: string): this {
+    this.#logged.push(undefined);
     this.#rows[sequence - 1] = { body, changedBy: this.#rows.push({ changedBy: 0 }) };
     return this;
   }
@@ -57,9 +65,7 @@ export class IndexedConversation {
       },
       journal,
       builder: new PartBuilder(journal, HASHES, encode),
-      backlog: new Backlog(1e7, new VirtualTime()),
-      getShards: () => ({ owned: [0], count: 1 }),
-      sleep: () => Promise.resolve(),
+      readLog: () => Promise.resolve(this.#readLog(epoch)),
       upgrade: () => Promise.resolve(false),
       resetPosition: () => Promise.resolve(),
       throttle: () => Promise.resolve(),
@@ -102,6 +108,26 @@ export class IndexedConversation {
 
   async findRanges(query: string, scope?: Partial<SearchScope>): Promise<string> {
     return (await this.find(query, scope)).map(({ first, last }) => `${first}-${last}`).join(' ');
+  }
+
+  #readLog(epoch: number): Plain<LoggedAnswer> {
+    const rows = this.#logged
+      .map((body, i) =>
+        encodeRow({
+          ...{ flags: 0, ordinal: 0, mentionAllOrdinal: 0, clientSeq: 0, target: 0 },
+          ...{ sender: NO_ID, device: NO_ID, outbox: NO_ID, clientMessageId: NO_ID },
+          payloadHash: NO_ID,
+          mentions: new Uint8Array(),
+          bodyKind: body === undefined ? BODY_KIND.edit : BODY_KIND.message,
+          sequence: i + 1,
+          timeMs: 1000 * (i + 1),
+          body: getCodec(ContentSchema).encode({ message: { text: { body: body ?? '' } } }),
+        }),
+      )
+      .slice(this.firstKept - 1);
+    const codec = getCodec(LoggedAnswerSchema);
+    const page = { epoch, rows: Buffer.concat(rows), places: rows.map(() => 0) };
+    return codec.decode(codec.encode({ ...page, conversations: [{ conversation: this.id }] }));
   }
 
   #read(known: number, changesThrough: number): ConversationState {
@@ -226,9 +252,9 @@ function testChanges(create: () => IndexedConversation): void {
     const chat = create();
     for (const text of filler(3)) await chat.send(text).index();
     const before = { timeMs: 3000, conversation: chat.id, sequence: 3 };
-    for (const text of filler(5)) await chat.send(text).index();
-    assert.equal(await chat.findRanges('haystack'), '1-8');
-    assert.equal(await chat.findRanges('haystack', { before }), '1-8');
+    for (const text of filler(21)) await chat.send(text).index();
+    assert.equal(await chat.findRanges('haystack'), '1-24');
+    assert.equal(await chat.findRanges('haystack', { before }), '1-24');
   });
 
   it('removes the tokens of edited and deleted messages', async () => {
@@ -240,6 +266,14 @@ function testChanges(create: () => IndexedConversation): void {
     assert.equal(await chat.findRanges('carnival'), '2-2');
     await chat.edit(2).index();
     assert.equal(await chat.findRanges(''), '');
+  });
+
+  it('trims a conversation in the round that appends to it', async () => {
+    const chat = await create().send('lighthouse', 'haystack').index();
+    chat.firstKept = 2;
+    await chat.send('marmalade').index();
+    assert.equal(await chat.findRanges('lighthouse'), '');
+    assert.equal(await chat.findRanges('marmalade'), '2-3');
   });
 
   it('removes the tokens of messages that retention has trimmed', async () => {

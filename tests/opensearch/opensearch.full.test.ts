@@ -11,7 +11,7 @@ import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.t
 import { BackupRunner } from '../system/backup-runner.ts';
 import { testChannelSearch } from '../system/channel-search.ts';
 import { MediaClient } from '../system/media-client.ts';
-import { searchIndexed } from '../system/search-indexing.ts';
+import { searchIndexed, suspendIndexing } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineUnderTest, type Product } from './engine-under-test.ts';
 import { testConnectionCheck, testStore, testZoneBalance } from './store-tests.ts';
@@ -146,12 +146,12 @@ function testServer(engine: EngineUnderTest): void {
     assert.equal((await listIndexes()).length, 1);
   });
 
-  it('finds a message whose indexing is deferred', async () => {
-    await restart({ PARLEY_SEARCH_URL: getUrl(), PARLEY_SEARCH_LAZY_RATE: '0' });
+  it('finds a message that is not indexed yet', async () => {
+    const resume = await suspendIndexing(server);
     const parts = await countParts();
     await send('a zeppelin');
     assert.deepEqual([await countHits('zeppelin'), await countParts()], [1, parts]);
-    await restart({ PARLEY_SEARCH_URL: getUrl() });
+    await resume();
     await waitForHits('zeppelin', 1);
   });
 

@@ -8,7 +8,7 @@ import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { MediaClient, type Json } from './media-client.ts';
-import { searchIndexed } from './search-indexing.ts';
+import { searchIndexed, suspendIndexing } from './search-indexing.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -140,7 +140,7 @@ export function testChannelSearch(getSettings: () => Record<string, string>): vo
   const { server } = fixture;
 
   before(async () => {
-    await server.start({ ...getSettings(), PARLEY_SEARCH_LAZY_RATE: '10000000' });
+    await server.start(getSettings());
     fixture.ana = await MediaClient.signUp(server, 'ana');
     fixture.bob = await MediaClient.signUp(server, 'bob');
     await fixture.importHistory();
@@ -149,8 +149,7 @@ export function testChannelSearch(getSettings: () => Record<string, string>): vo
       fixture.ana.request('GET /v1/search/messages?query=indexed'),
     );
     // Everything that the tests send stays in the unindexed tail.
-    await server.stop();
-    await server.start({ ...getSettings(), PARLEY_SEARCH_LAZY_RATE: '0' });
+    await suspendIndexing(server);
   });
   after(() => server.remove());
 

@@ -7,11 +7,13 @@ import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { MediaClient } from './media-client.ts';
-import { searchIndexed, waitForIndexing, withIndexingPaused } from './search-indexing.ts';
+import {
+  searchIndexed,
+  suspendIndexing,
+  waitForIndexing,
+  withIndexingPaused,
+} from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
-
-const EAGER = { PARLEY_SEARCH_LAZY_RATE: '10000000' };
-const LAZY = { PARLEY_SEARCH_LAZY_RATE: '0' };
 
 describe('searching messages that are not indexed yet', () => {
   const server = new ServerUnderTest();
@@ -22,7 +24,8 @@ describe('searching messages that are not indexed yet', () => {
   let chat: string;
 
   before(async () => {
-    await server.start({ ...EAGER, PARLEY_SHARDS: '4' });
+    // This setting used to defer all indexing, and is now ignored.
+    await server.start({ PARLEY_SEARCH_LAZY_RATE: '0', PARLEY_SHARDS: '4' });
     ana = await MediaClient.signUp(server, 'ana');
     bob = await MediaClient.signUp(server, 'bob');
     for (let n = 0; n < 12; n++) {
@@ -122,9 +125,8 @@ describe('searching messages that are not indexed yet', () => {
     assert.equal(await isIncomplete(), false);
   });
 
-  it('keeps deferred messages through a split and a kill, and pages across their indexing', async () => {
-    await server.stop();
-    await server.start(LAZY);
+  it('keeps unindexed messages through a split and a kill, and pages across their indexing', async () => {
+    const resume = await suspendIndexing(server);
     const texts: string[] = [];
     const sendToAll = async (): Promise<void> => {
       for (const group of groups) {
@@ -137,13 +139,12 @@ describe('searching messages that are not indexed yet', () => {
     assert.equal(split.code, 0, split.output);
     assert.deepEqual((await find('melon')).toSorted(), texts);
     await sendToAll();
-    const doctor = await cli.run(['doctor']);
-    assert.doesNotMatch(doctor.out + doctor.output, /search (indexing|results)/);
     const first = await search('melon&pageSize=5');
     assert.ok((await fetchMetric(server.url, 'parley_search_unindexed_total')) > 0);
 
     await server.kill();
-    await server.start(EAGER);
+    await server.start();
+    await resume();
     await searchIndexed([server], () => find('melon'));
     const rest = await find(`melon&pageSize=100&pageToken=${first.nextPageToken}`);
     assert.deepEqual([...first.texts, ...rest].toSorted(), texts);

@@ -10,7 +10,6 @@ import type { Database } from '../../../platform/database/database.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { renewWhile, LeaseLostError } from '../../../platform/jobs/lease.ts';
 import type { BackgroundThrottle } from './background-throttle.ts';
-import { Backlog } from './backlog.ts';
 import { type IndexStore, SEARCH_JOB } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import type { PartBuilder } from './part-builder.ts';
@@ -28,7 +27,6 @@ export interface IndexDependencies {
   readonly shards: ShardCount;
   readonly hashes: TokenHashes;
   readonly throttle: BackgroundThrottle;
-  readonly lazyRate: number;
   readonly tailSupport: TailSupport;
   readonly log: Logger;
 }
@@ -62,9 +60,7 @@ export class IndexWorker {
       tables: store,
       journal,
       builder,
-      backlog: new Backlog(options.lazyRate, REAL_CLOCK),
-      getShards: () => ({ owned: this.shards, count: countShards(options.shards) }),
-      sleep: (ms) => new Promise((done) => REAL_TIMERS.after(ms, done)),
+      readLog: options.broker.search.readLog,
       upgrade: () => this.#advanceUpgrade(),
       resetPosition: options.onEpochChange,
       throttle: (workedMs) => this.pause(workedMs),
@@ -162,7 +158,7 @@ export class IndexWorker {
   }
 }
 
-/** The indexer defers only the changes that come with heads. */
+/** The indexer reads the log only for changes that come with heads. */
 function createJournal({ broker, tailSupport }: IndexDependencies): BrokerJournal {
   const { journal, search } = broker;
   return {

@@ -6,7 +6,6 @@ import { encodeUuid } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { LeaseLostError } from '../../../platform/jobs/lease.ts';
 import type { ShardFailures } from '../../../platform/journal/contract.ts';
-import { Backlog } from './backlog.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import type { IndexedPart, IndexProgress } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
@@ -70,9 +69,7 @@ function createFixture(messages: object[], page: number) {
     },
     journal,
     builder: new PartBuilder(journal, new TokenHashes(KEY)),
-    backlog: new Backlog(1e7, time),
-    getShards: () => ({ owned: [0], count: 1 }),
-    sleep: () => Promise.resolve(),
+    readLog: () => assert.fail('these changes have no heads'),
     upgrade: () => Promise.resolve(false),
     resetPosition: (shard) => {
       forgotten.push(shard);

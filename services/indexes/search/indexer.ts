@@ -1,16 +1,16 @@
 /**
- * Indexes messages as a journal consumer (platform/journal). It reads the current state of each conversation's
- * changed rows and adds their tokens to the index. If a message is edited or deleted, its whole block is reindexed, so
- * that the removed text does not leave any trace. Under load, changes wait in the backlog.
+ * Indexes messages as a journal consumer (platform/journal). It appends new messages from each shard's log, and reads
+ * the current state of the conversations that the log cannot bring up to date. If a message is edited or deleted, its
+ * whole block is reindexed, so that the removed text does not leave any trace.
  */
 import { setImmediate } from 'node:timers/promises';
 import { sameBytes } from '../../../core/bytes.ts';
+import { groupBy, splitIntoChunks } from '../../../core/chunks.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';
 import { getSearchText } from '../../../core/search-normalization.ts';
 import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
-import type { Backlog, BacklogEntry } from './backlog.ts';
 import {
   BLOCK_ROWS,
   type IndexedBlock,
@@ -18,18 +18,19 @@ import {
   type IndexProgress,
   type IndexStore,
 } from './contract.ts';
-import { getBlockNumber, type PartBuilder, type ConversationState } from './part-builder.ts';
-import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
+import { countNewRows, LogReader, type Append, type StaleConversation } from './log-reader.ts';
+import { getBlockNumber, type PartBuilder, type IndexableMessage } from './part-builder.ts';
+import type {
+  BrokerJournal,
+  SearchQueries,
+} from '../../../platform/broker-client/broker-queries.ts';
 import { LeaseLostError } from '../../../platform/jobs/lease.ts';
 
 interface IndexerOptions {
   readonly tables: Omit<IndexStore, 'find'>;
   readonly journal: Pick<BrokerJournal, 'readState'>;
   readonly builder: PartBuilder;
-  readonly backlog: Backlog;
-  /** Returns this worker's shards, and the number of all shards. */
-  readonly getShards: () => { readonly owned: readonly number[]; readonly count: number };
-  readonly sleep: (ms: number) => Promise<void>;
+  readonly readLog: SearchQueries['readLog'];
   /** Runs after each round. Resolves to true if there is more work to do immediately. */
   readonly upgrade: () => Promise<boolean>;
   /** Discards the shard's position, so that indexing starts over. */
@@ -48,34 +49,46 @@ interface PendingConversation {
   readonly head?: number;
 }
 
+/** The fields of StandingAnswer (link.proto) that indexing needs. */
+interface PageContents {
+  readonly messages: readonly IndexableMessage[];
+  readonly through: number;
+  readonly changesThrough: number;
+  readonly first: number;
+  readonly hasMore: boolean;
+  readonly conversation?: { readonly head: number } | undefined;
+}
+
 interface FetchedPage extends Required<PendingConversation> {
   /** The previous indexing progress, or undefined if the conversation was not indexed. */
   readonly before: IndexProgress | undefined;
-  readonly answer: ConversationState;
+  readonly answer: PageContents;
 }
 
-type DueConversation = Pick<BacklogEntry, 'conversation' | 'shard'>;
+type DueConversation = Pick<StaleConversation, 'conversation' | 'shard'>;
 
 const NOTHING = { through: 0, changesThrough: 0 };
 
 /** The pause between rounds. */
 const POLL_MS = 500;
-/** While this many conversations change per round, rounds start less often, so that each read covers more messages. */
-const BUSY_CONVERSATIONS = 16;
-const BUSY_ROUND_MS = 850;
-/** While indexing is deferred, a round takes this long, and its work is spread over several steps. */
-const LAZY_ROUND_MS = 2_000;
-const LAZY_STEPS = 8;
+/** While a round has this many changed conversations or new rows, rounds start less often, so that each covers more. */
+const BUSY_CHANGES = 16;
+/** A search must read what arrives in this time, within the limits of tail-finder.ts. */
+const BUSY_ROUND_MS = 2_000;
+const APPENDS_AT_ONCE = 512;
 const PROGRESS_AT_ONCE = 1024;
 /** A change ends this pause early. */
 const IDLE_MS = 1_000;
 /** The number of conversations read concurrently. Each may use half a megabyte. */
 const CONVERSATIONS_AT_ONCE = 32;
+/** The throttle acts only between steps, so conversations with many new rows share a step with fewer others. */
+const LONG_READS_AT_ONCE = 8;
+const LOGS_AT_ONCE = 16;
 /**
  * When messages arrive one at a time, each is stored in its own part. Once a block has this many parts, it is rebuilt
  * into a few large ones.
  */
-const FRAGMENTS_MAX = 8;
+const FRAGMENTS_MAX = 24;
 /** An append with this much text is not a fragment: it nearly fills a part, so rebuilding would save little space. */
 const FRAGMENT_UNITS = 2_000;
 /** A full block has a lower rebuild threshold, because nothing more will be appended to it. */
@@ -85,7 +98,7 @@ export class SearchIndexer implements Consumer {
   readonly begins = 'all';
   readonly isIdempotent = true;
   readonly #options: IndexerOptions;
-  /** Everything committed before this time is indexed or in the backlog. Until the first round ends, this is that round's start time. */
+  /** Everything committed before this time is indexed. Until the first round ends, this is that round's start time. */
   #completeTimeMs: number | undefined;
   #isBusy = false;
 
@@ -96,52 +109,40 @@ export class SearchIndexer implements Consumer {
   /** The index lag, or undefined if indexing has not started. */
   get lagMs(): number | undefined {
     const sinceMs = this.#completeTimeMs;
-    const { clock, backlog } = this.#options;
-    return sinceMs === undefined
-      ? undefined
-      : clock.nowMs() - Math.min(sinceMs, backlog.completeTimeMs);
-  }
-
-  getDeferredSince(shard: number): number | undefined {
-    return this.#options.backlog.getSince(shard);
+    return sinceMs === undefined ? undefined : this.#options.clock.nowMs() - sinceMs;
   }
 
   async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
-    const { backlog, clock } = this.#options;
-    this.#completeTimeMs ??= clock.nowMs();
-    this.#dropReassigned();
-    this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CONVERSATIONS;
+    this.#completeTimeMs ??= this.#options.clock.nowMs();
+    this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CHANGES;
     const failed = new Map<number, string>();
-    for (const epoch of new Set(changes.map((one) => one.epoch))) {
-      const shards = changes.filter((one) => one.epoch === epoch);
-      await this.#enqueue(epoch, shards.filter(hasHeads));
-      backlog.measureLoad();
-      const urgent = shards
+    for (const [epoch, shards] of groupBy(changes, (one) => one.epoch)) {
+      const stale = await this.#findStale(epoch, shards.filter(hasHeads));
+      this.#isBusy ||= countNewRows(stale) >= BUSY_CHANGES;
+      const left = await this.#appendFromLogs(epoch, shards, stale);
+      const unchecked = shards
         .filter((one) => !hasHeads(one))
         .flatMap(({ shard, conversations }) =>
           conversations.map((conversation) => ({ shard, conversation })),
         );
-      await this.#indexInSteps(epoch, urgent, failed, false);
-      await this.#indexInSteps(
-        epoch,
-        backlog.listDue(shards),
-        failed,
-        backlog.isLazy && urgent.length === 0,
-      );
+      const isLong = (one: StaleConversation): boolean => countNewRows([one]) >= BLOCK_ROWS;
+      const short = left.filter((one) => !isLong(one));
+      const steps = [
+        ...splitIntoChunks([...short, ...unchecked], CONVERSATIONS_AT_ONCE),
+        ...splitIntoChunks(left.filter(isLong), LONG_READS_AT_ONCE),
+      ];
+      for (const step of steps) await this.#indexStep(epoch, step, failed);
     }
     return failed;
   }
 
   async onRoundEnd(isComplete: boolean, beganMs: number): Promise<number> {
-    const { isIdle, upgrade, backlog, clock } = this.#options;
-    this.#dropReassigned();
+    const { isIdle, upgrade, clock } = this.#options;
     if (isComplete || isIdle()) this.#completeTimeMs = beganMs;
     const tookMs = Math.max(0, clock.nowMs() - beganMs);
     const restMs = this.#isBusy ? BUSY_ROUND_MS - tookMs : 0;
     this.#isBusy = false;
     if (await upgrade()) return 0;
-    if (backlog.isLazy && backlog.size > 0)
-      return Math.max(LAZY_ROUND_MS / LAZY_STEPS, LAZY_ROUND_MS - tookMs);
     return isIdle() ? IDLE_MS : Math.max(POLL_MS, restMs);
   }
 
@@ -150,81 +151,88 @@ export class SearchIndexer implements Consumer {
     return this.#options.resetPosition(shard);
   }
 
-  #dropReassigned(): void {
-    const { owned, count } = this.#options.getShards();
-    this.#options.backlog.retain(owned, count);
-  }
-
-  /** Adds the changed conversations to the backlog, except those in which only markers or settings have changed. */
-  async #enqueue(epoch: number, shards: readonly ShardChanges[]): Promise<void> {
-    const { backlog, tables } = this.#options;
-    const completeTimeMs = this.#completeTimeMs ?? 0;
-    const added = shards
-      .flatMap((source) =>
-        source.conversations.map((conversation, i) => ({
-          source,
+  /** Returns the changed conversations, except those in which only markers or settings have changed. */
+  async #findStale(
+    epoch: number,
+    shards: readonly ShardChanges[],
+  ): Promise<readonly StaleConversation[]> {
+    const { tables } = this.#options;
+    const changed = shards.flatMap(({ shard, conversations, heads, firstKept }) =>
+      conversations.map(
+        (conversation, i): StaleConversation => ({
+          shard,
           conversation,
-          head: source.heads?.[i] ?? 0,
-          first: source.firstKept?.[i] ?? 0,
-        })),
-      )
-      .filter(({ source, conversation, head }) => !backlog.update(source, conversation, head));
-    for (let at = 0; at < added.length; at += PROGRESS_AT_ONCE) {
-      const batch = added.slice(at, at + PROGRESS_AT_ONCE);
+          head: heads?.[i] ?? 0,
+          first: firstKept?.[i] ?? 0,
+          progress: undefined,
+        }),
+      ),
+    );
+    const stale: StaleConversation[] = [];
+    for (const batch of splitIntoChunks(changed, PROGRESS_AT_ONCE)) {
       const known = await tables.through(
         batch.map(({ conversation }) => conversation),
         epoch,
       );
-      const checked = batch.map((one) => {
+      const trimmed: StaleConversation[] = [];
+      for (const one of batch) {
         const stored = known.get(encodeUuid(one.conversation));
-        const {
-          through = 0,
-          changesThrough = 0,
-          firstKept,
-        } = stored?.epoch === epoch ? stored : {};
-        const isBehind =
-          Math.min(through, changesThrough) < one.head || one.first > (firstKept ?? Infinity);
-        return {
-          ...one,
-          through,
-          isBehind,
-          mayBeTrimmed: !isBehind && one.first > (firstKept ?? 1),
-        };
-      });
+        if (stored?.epoch === epoch) one.progress = stored;
+        const { through = 0, changesThrough = 0, firstKept } = one.progress ?? {};
+        if (Math.min(through, changesThrough) < one.head || one.first > (firstKept ?? Infinity))
+          stale.push(one);
+        else if (one.first > (firstKept ?? 1)) trimmed.push(one);
+      }
       // Retention adds no row. It requires a read only if it ends inside a part.
-      const trimmed = checked.filter(({ mayBeTrimmed }) => mayBeTrimmed);
       const cut = trimmed.length === 0 ? [] : await tables.trim(trimmed);
-      for (const { source, conversation, head, through, isBehind } of checked)
-        if (isBehind || cut.some((one) => sameBytes(one.conversation, conversation)))
-          backlog.add(source, conversation, { through, head, completeTimeMs });
+      for (const one of trimmed)
+        if (cut.some(({ conversation }) => sameBytes(conversation, one.conversation)))
+          stale.push(one);
+    }
+    return stale;
+  }
+
+  /** Returns the conversations that are still out of date. */
+  async #appendFromLogs(
+    epoch: number,
+    shards: readonly ShardChanges[],
+    stale: readonly StaleConversation[],
+  ): Promise<readonly StaleConversation[]> {
+    const { readLog, clock, throttle } = this.#options;
+    const byShard = groupBy(stale, ({ shard }) => shard);
+    const readers = shards.map((one) => new LogReader(readLog, one, byShard.get(one.shard) ?? []));
+    const left = new Set(stale);
+    for (;;) {
+      const step = readers.filter(({ hasMore }) => hasMore).slice(0, LOGS_AT_ONCE);
+      if (step.length === 0) return [...left];
+      const beganMs = clock.monotonicMs();
+      const pages = await Promise.all(step.map((reader) => reader.readPage()));
+      for (const appends of splitIntoChunks(pages.flat(), APPENDS_AT_ONCE)) {
+        // Merging a block reads its conversation. If that fails, the separate reads isolate the shard.
+        const written = await this.#writePages(epoch, appends.map(toPage)).catch(rethrowIfFatal);
+        if (written === undefined) return [...left];
+        for (const [i, { target, through }] of appends.entries()) {
+          target.progress = written[i];
+          if (through === target.head) left.delete(target);
+        }
+      }
+      await throttle(clock.monotonicMs() - beganMs);
     }
   }
 
-  /** Adds the shards that could not be read to `failed`. `isPaced` spreads the steps over the round. */
-  async #indexInSteps(
+  /** Adds the shards that could not be read to `failed`. */
+  async #indexStep(
     epoch: number,
     due: readonly DueConversation[],
     failed: Map<number, string>,
-    isPaced: boolean,
   ): Promise<void> {
-    const { clock, sleep } = this.#options;
-    const beganMs = clock.monotonicMs();
-    const size = Math.min(
-      CONVERSATIONS_AT_ONCE,
-      Math.ceil(due.length / (isPaced ? LAZY_STEPS : 1)),
-    );
-    for (let at = 0; at < due.length; at += size) {
-      const waitMs = Math.round(beganMs + (at / due.length) * LAZY_ROUND_MS - clock.monotonicMs());
-      if (isPaced && waitMs > 0) await sleep(waitMs);
-      const step = due.slice(at, at + size).filter(({ shard }) => !failed.has(shard));
-      const shards = new Set(step.map(({ shard }) => shard));
-      if (shards.size > 1 && (await this.#tryIndex(epoch, step)) === undefined) continue;
-      // One unreadable shard must not hold back the others.
-      for (const shard of shards) {
-        const own = step.filter((one) => one.shard === shard);
-        const cause = await this.#tryIndex(epoch, own);
-        if (cause !== undefined) failed.set(shard, cause);
-      }
+    const step = due.filter(({ shard }) => !failed.has(shard));
+    const byShard = groupBy(step, ({ shard }) => shard);
+    if (byShard.size > 1 && (await this.#tryIndex(epoch, step)) === undefined) return;
+    // One unreadable shard must not hold back the others.
+    for (const [shard, own] of byShard) {
+      const cause = await this.#tryIndex(epoch, own);
+      if (cause !== undefined) failed.set(shard, cause);
     }
   }
 
@@ -235,10 +243,9 @@ export class SearchIndexer implements Consumer {
         epoch,
         due.map(({ conversation }) => conversation),
       );
-      for (const one of due) this.#options.backlog.remove(one);
       return undefined;
     } catch (thrown) {
-      if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
+      rethrowIfFatal(thrown);
       return toParleyError(thrown).message;
     }
   }
@@ -251,7 +258,7 @@ export class SearchIndexer implements Consumer {
     while (left.length > 0) {
       const beganMs = clock.monotonicMs();
       const found = await this.#readPages(epoch, left);
-      if (await this.#writePages(epoch, found)) left = found.filter(isUnfinished);
+      if ((await this.#writePages(epoch, found)) !== undefined) left = found.filter(isUnfinished);
       await throttle(clock.monotonicMs() - beganMs);
     }
   }
@@ -278,8 +285,11 @@ export class SearchIndexer implements Consumer {
     return pages.flat();
   }
 
-  /** Returns false if the index was cleared after these pages were read. */
-  async #writePages(epoch: number, found: readonly FetchedPage[]): Promise<boolean> {
+  /** Returns each page's new progress, or undefined if the index was cleared after the pages were read. */
+  async #writePages(
+    epoch: number,
+    found: readonly FetchedPage[],
+  ): Promise<readonly IndexProgress[] | undefined> {
     const { tables } = this.#options;
     const trimmed = found
       .filter(({ before, answer }) => answer.first > (before?.firstKept ?? 1))
@@ -288,19 +298,20 @@ export class SearchIndexer implements Consumer {
     // Tokenize one page per event loop iteration. All pages together can take a second, which would stall the gRPC
     // calls on this thread and keep their rate too low for the throttle to notice them.
     let turn = Promise.resolve();
-    const steps = await Promise.all(
-      found.map((page) => {
-        turn = turn.then(() => setImmediate());
-        return turn.then(() => this.#buildStep(epoch, page, cut));
-      }),
-    );
+    const build = (page: FetchedPage) => {
+      turn = turn.then(() => setImmediate());
+      return turn.then(() => this.#buildStep(epoch, page, cut));
+    };
+    const steps = [];
+    for (const pages of splitIntoChunks(found, CONVERSATIONS_AT_ONCE))
+      steps.push(...(await Promise.all(pages.map(build))));
+    const through = steps.map((step) => step.through);
     const stale = steps.flatMap((step) => step.stale);
     // The journal also lists a conversation when a read or delivery marker moves, but that does not require a write.
-    if (stale.length === 0 && !found.some(hasAdvanced)) return true;
+    if (stale.length === 0 && !found.some(hasAdvanced)) return through;
     const parts = steps.flatMap((step) => step.parts);
-    const through = steps.map((step) => step.through);
     const continued = found.flatMap(({ before }) => before?.conversation ?? []);
-    return tables.put({ parts, through, stale, continued });
+    return (await tables.put({ parts, through, stale, continued })) ? through : undefined;
   }
 
   /** Appends a conversation's new messages, and rebuilds any of its blocks that were edited, trimmed or fragmented. */
@@ -354,6 +365,19 @@ export class SearchIndexer implements Consumer {
   }
 }
 
+function toPage({ target, messages, through }: Append): FetchedPage {
+  const { conversation, head, first, progress: before } = target;
+  const answer = {
+    messages,
+    through,
+    changesThrough: through,
+    first,
+    hasMore: through < head,
+    conversation: { head },
+  };
+  return { conversation, head, before, answer };
+}
+
 /** Heads are missing during a scan, in a very long journal page, and while a node runs an older version. */
 function hasHeads({ heads, conversations }: ShardChanges): boolean {
   return heads?.length === conversations.length;
@@ -371,13 +395,13 @@ function isUnfinished({ head, answer }: FetchedPage): boolean {
  * A later step starts from greater progress. A retry starts from the same progress, but sees a newer head or more rows
  * unless it writes the same parts.
  */
-function computeRevision(before: IndexProgress | undefined, answer: ConversationState): number {
+function computeRevision(before: IndexProgress | undefined, answer: PageContents): number {
   const { through, changesThrough } = before ?? NOTHING;
   const head = answer.conversation?.head ?? 0;
   return (through + changesThrough + head) * 256 + Math.min(255, answer.through - through);
 }
 
-function isFragment(added: ConversationState['messages']): boolean {
+function isFragment(added: readonly IndexableMessage[]): boolean {
   const units = added.reduce((sum, message) => sum + getSearchText(message).length, 0);
   return added.length > 0 && units < FRAGMENT_UNITS;
 }
@@ -390,6 +414,10 @@ function hasAdvanced({ before, answer }: FetchedPage): boolean {
   );
 }
 
-function isDatabaseError(thrown: unknown): boolean {
-  return ['BACKEND_UNAVAILABLE', 'INVARIANT'].includes(toParleyError(thrown).reason);
+/** A lost lease or a database error ends the round. Other errors affect only one shard. */
+function rethrowIfFatal(thrown: unknown): undefined {
+  const isDatabaseError = ['BACKEND_UNAVAILABLE', 'INVARIANT'].includes(
+    toParleyError(thrown).reason,
+  );
+  if (thrown instanceof LeaseLostError || isDatabaseError) throw thrown;
 }

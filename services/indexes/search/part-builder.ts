@@ -7,7 +7,10 @@ import type { TokenHashes } from './token-hashes.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 
 export type ConversationState = NonNullable<Awaited<ReturnType<BrokerJournal['readState']>>>;
-type Message = ConversationState['messages'][number];
+export type IndexableMessage = Pick<
+  ConversationState['messages'][number],
+  'sequence' | 'timeMs' | 'senderUserId' | 'content' | 'deleted' | 'editTimeMs'
+>;
 
 /**
  * The maximum number of distinct tokens per part, which corresponds to about 3 kB of text. Larger parts store fewer
@@ -38,14 +41,14 @@ export class PartBuilder {
   }
 
   /** `messages` must be sorted by sequence number. */
-  build(conversation: Uint8Array, messages: readonly Message[]): readonly IndexedPart[] {
+  build(conversation: Uint8Array, messages: readonly IndexableMessage[]): readonly IndexedPart[] {
     return [...this.#generateParts(conversation, messages)];
   }
 
   /** Like `build`, but lets other work run after each part. A page of long messages has up to 64 parts. */
   async buildInSlices(
     conversation: Uint8Array,
-    messages: readonly Message[],
+    messages: readonly IndexableMessage[],
   ): Promise<readonly IndexedPart[]> {
     const parts: IndexedPart[] = [];
     for (const part of this.#generateParts(conversation, messages)) {
@@ -57,7 +60,10 @@ export class PartBuilder {
   }
 
   /** Several generators can be in progress, because none of them needs `#partHashes` between two parts. */
-  *#generateParts(conversation: Uint8Array, messages: readonly Message[]): Generator<IndexedPart> {
+  *#generateParts(
+    conversation: Uint8Array,
+    messages: readonly IndexableMessage[],
+  ): Generator<IndexedPart> {
     const live = messages.filter(
       ({ deleted, content }) => !deleted && content?.message !== undefined,
     );
@@ -91,7 +97,7 @@ export class PartBuilder {
     { conversation, block }: IndexedBlock,
     last: number,
   ): Promise<{ readonly parts: readonly IndexedPart[]; readonly firstKept: number | undefined }> {
-    const messages: Message[] = [];
+    const messages: IndexableMessage[] = [];
     let through = Math.max(1, block * BLOCK_ROWS) - 1;
     let answer: ConversationState | undefined;
     do {

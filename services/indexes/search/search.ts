@@ -70,7 +70,6 @@ export class Search implements SearchPort {
         new SharedPositions({ database, consumer, worker, isHelper, isCutOff, shards }),
       hashes: new TokenHashes(new Uint8Array(key)),
       throttle: this.#throttle,
-      lazyRate: config.searchLazyRate,
       tailSupport: this.#tailSupport,
     };
     const [external, previous] = [config.searchUrl, config.searchPreviousUrl].map((url) =>
@@ -145,7 +144,7 @@ export class Search implements SearchPort {
     const { lagMs } = this.#switch ?? this.#index;
     if (lagMs === undefined) return engine;
     const lag =
-      'Search indexing lag for the shards of this node. Up to five minutes is normal under load';
+      'Search indexing lag for the shards of this node. A few seconds is normal, and more while sends saturate the node';
     const rested = 'Time that search indexing was throttled in favor of sends';
     return [
       ...engine,

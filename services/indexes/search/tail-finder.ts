@@ -20,7 +20,7 @@ import type { IndexCoverage, IndexProgress } from './contract.ts';
 import { compareNewestFirst } from './search-scope.ts';
 
 interface TailFinderOptions {
-  readonly broker: Omit<SearchQueries, 'readChanges'>;
+  readonly broker: Omit<SearchQueries, 'readChanges' | 'readLog'>;
   readonly coverage: IndexCoverage;
   readonly timers: Timers;
 }

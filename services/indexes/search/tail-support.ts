@@ -1,7 +1,4 @@
-/**
- * Tracks whether every node can search the unindexed tail. Until then, indexing is not deferred, and searches use only
- * the index.
- */
+/** Tracks whether every node can search the unindexed tail. Until then, searches use only the index. */
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
@@ -23,7 +20,7 @@ export class TailSupport {
     return this.#state === 'confirmed';
   }
 
-  /** False if the state is unknown, because other nodes may be deferring their indexing. */
+  /** False if the state is unknown, because the index may be behind. */
   async isMissing(): Promise<boolean> {
     if (!this.isConfirmed() && this.#state === 'missing') await this.#checking;
     return this.#state === 'missing';
