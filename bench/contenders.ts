@@ -38,7 +38,9 @@ export async function startNatsContender(
   load: LoadName,
   options: NatsOptions,
 ): Promise<Contender> {
-  const { nodes, pairs, members, natsStreams, natsWarm, marks, rate } = options;
+  const { nodes, pairs, members, natsStreams, natsWarm, rate } = options;
+  // Subscribe stores no positions.
+  const marks = options.marks && load !== 'broker';
   const setup = NATS_SETUPS[name] as NatsSetup;
   const server = await startNats(nodes, setup.usesBatches ? natsStreams : 1, setup);
   const users = Array.from({ length: load === 'group' ? members : 2 * pairs }, (_, i) => ({
@@ -67,6 +69,15 @@ export async function startNatsContender(
   } catch (error) {
     await server.stop();
     throw error;
+  }
+  if (load === 'broker') {
+    // One connection receives from every consumer.
+    const focus = senders.map(({ user }) => `user${user + 1}`);
+    const shared = {
+      users: users.slice(0, 1),
+      senders: senders.map(({ targets }) => ({ user: 0, targets })),
+    };
+    return { ...contender, loads: [{ ...common, ...shared, focus, marks }] };
   }
   const pace = load === 'rate' ? { window: 0, ratePerSecond: rate } : {};
   return { ...contender, loads: [{ ...common, users, senders, ...pace }] };

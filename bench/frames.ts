@@ -112,11 +112,38 @@ export function encodeSendHead(send: OutgoingSend): Buffer {
 }
 
 /** A gRPC message starts with a compression flag and a four-byte length. */
-export const GRPC_PREFIX_BYTES = 5;
+const GRPC_PREFIX_BYTES = 5;
 
 export function encodePublish(userId: string, send: OutgoingSend, usesOutbox: boolean): Buffer {
   const request = usesOutbox ? encodeOutboxSend(send) : encodeSendRequest(send);
-  const message = new ProtoWriter(request.length + 64).text(1, userId).bytes(2, request).finish();
+  return frameGrpc(new ProtoWriter(request.length + 64).text(1, userId).bytes(2, request).finish());
+}
+
+export function encodeSubscribe(conversations: readonly string[]): Buffer {
+  const out = new ProtoWriter(conversations.length * 64);
+  for (const id of conversations) out.open(1, sizeField(id.length)).text(1, id);
+  return frameGrpc(out.finish());
+}
+
+/** Returns a function that takes a stream's chunks. */
+export function createGrpcReader(
+  onMessage: (message: ProtoReader, bytes: Buffer) => void,
+): (chunk: Buffer) => void {
+  let unparsed: Buffer = Buffer.alloc(0);
+  return (chunk) => {
+    const bytes = unparsed.length === 0 ? chunk : Buffer.concat([unparsed, chunk]);
+    let at = 0;
+    while (at + GRPC_PREFIX_BYTES <= bytes.length) {
+      const end = at + GRPC_PREFIX_BYTES + bytes.readUInt32BE(at + 1);
+      if (end > bytes.length) break;
+      onMessage(new ProtoReader(bytes, at + GRPC_PREFIX_BYTES, end), bytes);
+      at = end;
+    }
+    unparsed = bytes.subarray(at);
+  };
+}
+
+function frameGrpc(message: Buffer): Buffer {
   const framed = Buffer.allocUnsafe(GRPC_PREFIX_BYTES + message.length);
   framed.writeUInt8(0);
   message.copy(framed, framed.writeUInt32BE(message.length, 1));

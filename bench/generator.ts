@@ -2,7 +2,7 @@
 import { fetchTexts, type Account } from './accounts.ts';
 import { encodeFocus } from './frames.ts';
 import { Histogram } from './histogram.ts';
-import { LoadClient } from './load-client.ts';
+import { LoadClient, type LoadEvents } from './load-client.ts';
 import {
   now,
   type LoadResult,
@@ -16,6 +16,7 @@ import { NatsBatcher } from './nats-batcher.ts';
 import { NatsClient } from './nats-client.ts';
 import { PublishClient } from './publish-client.ts';
 import { createTextGenerator } from './search-text.ts';
+import { SubscribeClient } from './subscribe-client.ts';
 
 /** Each pool that small buffers are cut from costs an allocation outside the heap. */
 const BUFFER_POOL_BYTES = 64 * 1024;
@@ -28,6 +29,7 @@ const RETRY_MS = 20;
 const SENDS_AT_ONCE = 1_000;
 
 type Client = LoadClient | NatsClient;
+type Receiver = Client | SubscribeClient;
 
 interface Run {
   prepare(): Promise<void>;
@@ -62,8 +64,8 @@ class Counters {
     this.refusals[reason] = (this.refusals[reason] ?? 0) + 1;
   }
 
-  toResult(clients: readonly Client[], cpuSeconds: number, endedMs: number): LoadResult {
-    const sum = (of: (client: Client) => number): number =>
+  toResult(clients: readonly Receiver[], cpuSeconds: number, endedMs: number): LoadResult {
+    const sum = (of: (client: Receiver) => number): number =>
       clients.reduce((total, client) => total + of(client), 0);
     return {
       sends: this.sends,
@@ -105,6 +107,7 @@ class SendRun implements Run {
   readonly #load: SendLoad;
   readonly #counters = new Counters();
   readonly #clients: Client[];
+  readonly #subscriber: SubscribeClient;
   readonly #filler: Buffer;
   /** For group loads, tracks how many deliveries are still outstanding for each in-flight message. */
   readonly #inFlight = new Map<number, { left: number; acked: boolean; next: () => void }>();
@@ -120,19 +123,20 @@ class SendRun implements Run {
   constructor(load: SendLoad) {
     this.#load = load;
     this.#filler = Buffer.from(createTextGenerator(FILLER_BYTES + load.bodyBytes).nextMessage());
+    const events: LoadEvents = {
+      onRow: (_conversation, _sequence, { bytes, start, end }) => this.#onRow(bytes, start, end),
+      closed: () => this.#counters.closed++,
+    };
     this.#clients = load.users.map(
-      () =>
-        new (load.natsPorts === undefined ? LoadClient : NatsClient)({
-          onRow: (_conversation, _sequence, { bytes, start, end }) =>
-            this.#onRow(bytes, start, end),
-          closed: () => this.#counters.closed++,
-        }),
+      () => new (load.natsPorts === undefined ? LoadClient : NatsClient)(events),
     );
+    this.#subscriber = new SubscribeClient(events);
   }
 
   async prepare(): Promise<void> {
     const { users, marks, focus, transport, senders, publish, natsPorts = [] } = this.#load;
     this.#publisher = publish && new PublishClient(publish);
+    if (publish?.subscriptions) await this.#subscriber.connect(publish, publish.subscriptions);
     if (this.#load.usesNatsBatches === true) await this.#connectNatsPublisher(natsPorts[0] ?? 0);
     await connectAll(this.#clients, async (client, i) => {
       if (client instanceof NatsClient)
@@ -177,13 +181,14 @@ class SendRun implements Run {
     const endedMs = Math.min(now(), untilMs);
     cpu += getCpuSeconds();
     await this.#waitForDeliveries();
-    if (staysConnected) return this.#counters.toResult(this.#clients, cpu, endedMs);
+    const receivers = [...this.#clients, this.#subscriber];
+    if (staysConnected) return this.#counters.toResult(receivers, cpu, endedMs);
     const isAnyMissed = this.#counters.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
     if (this.#load.readsBack === true && isAnyMissed) await this.#readBack();
     this.#publisher?.close();
     this.#natsPublisher?.close();
-    for (const client of this.#clients) client.close();
-    return this.#counters.toResult(this.#clients, cpu, endedMs);
+    for (const client of receivers) client.close();
+    return this.#counters.toResult(receivers, cpu, endedMs);
   }
 
   #releaseSenders(): void {

@@ -11,6 +11,8 @@ export interface PublishTarget {
   readonly token: string;
   /** If false, sends are deduplicated only by their message IDs. */
   readonly usesOutbox: boolean;
+  /** If set, one Subscribe stream receives these conversations. */
+  readonly subscriptions?: readonly string[];
 }
 
 export interface SendLoad {

@@ -494,7 +494,9 @@ const program: Command = new Command('bench')
   )
   .addOption(createNumberOption('nats-warm', 4, 'warm-up for NATS in seconds (versus)'))
   .addOption(createListOption('nats-setups', Object.keys(NATS_SETUPS), 'NATS setups (versus)'))
-  .addOption(createListOption('loads', ['rate', 'group', 'pairs'], 'loads to compare (versus)'))
+  .addOption(
+    createListOption('loads', ['rate', 'group', 'pairs', 'broker'], 'loads to compare (versus)'),
+  )
   .addOption(
     new Option(
       '--requests <kinds...>',

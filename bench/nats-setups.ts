@@ -15,7 +15,7 @@ export const NATS_SETUPS: Readonly<Record<string, NatsSetup>> = {
   positionsInMemory: { usesBatches: true, syncsPositions: false },
 };
 
-export type LoadName = 'rate' | 'group' | 'pairs';
+export type LoadName = 'rate' | 'group' | 'pairs' | 'broker';
 
 type Speed = Pick<Measurements, 'sendsPerSecond' | 'ackMs'>;
 

@@ -1,6 +1,6 @@
 /** A Publish stream for load tests. Like the WebSocket client, it frames messages itself and writes once per iteration. */
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
-import { encodePublish, GRPC_PREFIX_BYTES, ProtoReader, type OutgoingSend } from './frames.ts';
+import { createGrpcReader, encodePublish, type ProtoReader, type OutgoingSend } from './frames.ts';
 import type { SendCallback } from './load-client.ts';
 import type { PublishTarget } from './load.ts';
 
@@ -10,7 +10,7 @@ export class PublishClient {
   readonly #usesOutbox: boolean;
   /** Responses arrive in request order. */
   readonly #pending: SendCallback[] = [];
-  #unparsed: Buffer = Buffer.alloc(0);
+  readonly #unsent: Buffer[] = [];
   #closeReason = 'STREAM_CLOSED';
 
   constructor({ address, token, usesOutbox }: PublishTarget) {
@@ -27,7 +27,10 @@ export class PublishClient {
     };
     this.#session.on('error', onError);
     this.#stream.on('error', onError);
-    this.#stream.on('data', (chunk: Buffer) => this.#readResponses(chunk));
+    this.#stream.on(
+      'data',
+      createGrpcReader((response) => this.#readResponse(response)),
+    );
     this.#stream.on('end', () => this.close());
     this.#stream.on('close', () => {
       for (const done of this.#pending.splice(0)) done('closed', this.#closeReason);
@@ -36,31 +39,20 @@ export class PublishClient {
 
   publish(userId: string, send: OutgoingSend, done: SendCallback): void {
     if (this.#stream.destroyed) return done('closed', this.#closeReason);
-    if (this.#stream.writableCorked === 0) {
-      this.#stream.cork();
-      setImmediate(() => this.#stream.uncork());
-    }
+    if (this.#unsent.length === 0)
+      setImmediate(() => this.#stream.write(Buffer.concat(this.#unsent.splice(0))));
     this.#pending.push(done);
-    this.#stream.write(encodePublish(userId, send, this.#usesOutbox));
+    this.#unsent.push(encodePublish(userId, send, this.#usesOutbox));
   }
 
   close(): void {
     this.#session.destroy();
   }
 
-  #readResponses(chunk: Buffer): void {
-    const bytes = Buffer.concat([this.#unparsed, chunk]);
-    let at = 0;
-    while (at + GRPC_PREFIX_BYTES <= bytes.length) {
-      const end = at + GRPC_PREFIX_BYTES + bytes.readUInt32BE(at + 1);
-      if (end > bytes.length) break;
-      const response = new ProtoReader(bytes, at + GRPC_PREFIX_BYTES, end);
-      const done = this.#pending.shift();
-      if (response.next() && response.field === 1) done?.('commit', '');
-      else done?.('error', readReason(response.nested()));
-      at = end;
-    }
-    this.#unparsed = bytes.subarray(at);
+  #readResponse(response: ProtoReader): void {
+    const done = this.#pending.shift();
+    if (response.next() && response.field === 1) done?.('commit', '');
+    else done?.('error', readReason(response.nested()));
   }
 }
 

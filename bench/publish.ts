@@ -2,9 +2,9 @@
  * Compares one gRPC Publish stream with one WebSocket per sender. Both use the same text, window and number of
  * conversations. The recipients stay on WebSockets.
  */
-import { createUsers } from './accounts.ts';
+import { call, createUsers, mapParallel } from './accounts.ts';
 import { round, runLoads, type Measurements } from './fleet.ts';
-import type { SendLoad } from './load.ts';
+import type { PublishTarget, SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { buildSendLoad, toDirectTarget } from './send-load.ts';
@@ -14,9 +14,7 @@ const MODES = ['websocket', 'publish', 'publishOutbox'] as const;
 
 export async function runPublish(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   if (options.turns === 0) throw new TypeError('--turns must be at least 1');
-  if (options.tls) throw new TypeError('this scenario compares plaintext ports: omit --tls');
-  const { grpc: address } = await server.runJsonCommand<{ grpc: string }>(['status']);
-  const token = await server.createServiceToken('broker,act_as');
+  const { address, token } = await createTarget(server, options);
   // Each mode has its own users, so that the state that one mode leaves in a conversation cannot slow down another.
   const createLoad = async (name: string): Promise<SendLoad> => {
     const users = await createUsers(server.url, name, options.pairs * 2);
@@ -50,6 +48,37 @@ export async function runPublish(server: ServerUnderLoad, options: BenchOptions)
     });
   }
   return { ...(computeMedians(turns) as Report), turns };
+}
+
+/** The load of `pairs` with no user online: one Publish stream sends, and one Subscribe stream receives. */
+export async function prepareBroker(
+  server: ServerUnderLoad,
+  options: BenchOptions,
+): Promise<SendLoad[]> {
+  const target = await createTarget(server, options);
+  const users = await createUsers(server.url, 'publisher', options.pairs);
+  const recipients = await createUsers(server.url, 'recipient', options.pairs);
+  const subscriptions = await mapParallel(options.pairs, async (pair) => {
+    const path = `/v1/conversations/${toDirectTarget(recipients[pair])}/messages`;
+    const { status, body } = await call(server.url, 'POST', path, {
+      body: { body: { message: { text: { body: 'Hello' } } } },
+      token: users[pair]?.accessToken ?? '',
+    });
+    if (status >= 300) throw new TypeError(`cannot start a DM: ${status} ${JSON.stringify(body)}`);
+    return String(body['conversationId']);
+  });
+  const senders = subscriptions.map((id, user) => ({ user, targets: [id] }));
+  const publish = { ...target, usesOutbox: true, subscriptions };
+  return [{ ...buildSendLoad(options, server), users, senders, publish }];
+}
+
+async function createTarget(
+  server: ServerUnderLoad,
+  options: BenchOptions,
+): Promise<Pick<PublishTarget, 'address' | 'token'>> {
+  if (options.tls) throw new TypeError('this scenario compares plaintext ports: omit --tls');
+  const { grpc: address } = await server.runJsonCommand<{ grpc: string }>(['status']);
+  return { address, token: await server.createServiceToken('broker,act_as') };
 }
 
 function summarize(mode: string, measured: Measurements): Partial<Measurements> {

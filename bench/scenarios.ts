@@ -18,7 +18,7 @@ import type { SendLoad } from './load.ts';
 import { runOnline } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { runPresence } from './presence.ts';
-import { runPublish } from './publish.ts';
+import { prepareBroker, runPublish } from './publish.ts';
 import { runPush } from './push.ts';
 import { runPushRows } from './push-rows.ts';
 import { runQuiet } from './quiet.ts';
@@ -187,13 +187,14 @@ async function runStart(server: ServerUnderLoad): Promise<Report> {
   };
 }
 
-export type SendLoadName = 'pairs' | 'rate' | 'group';
+export type SendLoadName = 'pairs' | 'rate' | 'group' | 'broker';
 
 /** The scenarios that are one steady load. Each function creates the load's users. */
 export const SEND_LOADS: Readonly<Record<SendLoadName, typeof preparePairs>> = {
   pairs: preparePairs,
   rate: prepareRate,
   group: prepareGroup,
+  broker: prepareBroker,
 };
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -201,6 +202,12 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   team: runTeam,
   edge: (server, options) => runEdge(server, options, buildPairLoads),
   publish: runPublish,
+  broker: async (server, options) => ({
+    ...(await runLoads(server, await prepareBroker(server, options), {
+      warmSeconds: options.warm,
+      seconds: options.seconds,
+    })),
+  }),
   rate: runRate,
   spread: runSpread,
   group: runGroup,
