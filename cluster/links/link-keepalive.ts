@@ -2,12 +2,13 @@
  * Sends the pings of one end of a TLS Link, and detects a silent peer. Each end pings once per second. The accepting end
  * instead sends heartbeats five times per second while the dialing node's router needs them. Recent data replaces both.
  *
- * On a quiet Link, the dialing end pings every 15 s, and the accepting end only answers: with a ping, if it has no data
- * to send. The dialing end counts silence from its first unanswered frame, so a Link in use fails as fast as any other.
+ * On a quiet Link, the dialing end pings after 15 s without sending, or 30 s while its node hears the peer on other Links.
+ * The accepting end only answers: with a ping, if it has no data to send. The dialing end counts silence from its first
+ * unanswered frame, so a Link in use fails as fast as any other.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { HEARTBEAT_MS } from './link-router.ts';
-import { LinkTicker, TICK_MS } from './link-ticker.ts';
+import { LinkTicker, TICK_MS, type LinkCheck } from './link-ticker.ts';
 
 export const PING_MS: number = TICK_MS;
 export const QUIET_PING_MS = 15_000;
@@ -30,8 +31,14 @@ const ANSWER_VALUE = { supportsQuiet: 1, challenge: 2 } as const;
 /** The time at which a node last sent data on any Link that this thread has accepted. */
 export interface NodeActivity {
   heardMs: number;
-  /** Set this to the current time to make the node's quiet Links prove that they are alive. */
   suspectedMs?: number;
+  checks?: Set<LinkCheck>;
+}
+
+/** Makes the node's quiet Links prove that they are alive. */
+export function challengeNode(node: NodeActivity, nowMs: number): void {
+  node.suspectedMs = nowMs;
+  for (const check of node.checks ?? []) check.wake();
 }
 
 export interface KeepaliveTime {
@@ -44,6 +51,10 @@ interface LinkKeepaliveOptions extends KeepaliveTime {
   readonly needsHeartbeats: (() => boolean) | undefined;
   /** Whether the dialing end may be quiet while it needs no heartbeats. Polled once per second. */
   readonly isQuiet?: (() => boolean) | undefined;
+  /** Returns the peer's activity on the Links that this thread has accepted. */
+  readonly getInboundActivity?: (() => NodeActivity | undefined) | undefined;
+  /** Lets an idle quiet Link skip its polls. Call `LinkTicker.wakeAll` when their results may have changed. */
+  readonly canSleep?: boolean;
   /** True until the TCP connection is established. */
   readonly isConnecting: () => boolean;
   /** False while nothing reads from the socket. */
@@ -55,7 +66,7 @@ interface LinkKeepaliveOptions extends KeepaliveTime {
 export class LinkKeepalive {
   readonly #options: LinkKeepaliveOptions;
   readonly #ticker: LinkTicker;
-  readonly #checkTimer: Timer;
+  readonly #checkTimer: LinkCheck;
   #heartbeatTimer: Timer | undefined;
   #isAccepted = false;
   #value: number = PING_VALUE.heartbeats;
@@ -66,6 +77,7 @@ export class LinkKeepalive {
   /** The arrival of the first data since this end last sent any. */
   #unansweredMs: number | undefined;
   #sentMs = -Infinity;
+  #quietPingMs: number | undefined;
   #receivedMs: number;
   #checkedMs: number;
   #hasReceived = false;
@@ -76,7 +88,10 @@ export class LinkKeepalive {
     this.#options = options;
     this.#awaitedMs = this.#receivedMs = this.#checkedMs = options.clock.monotonicMs();
     this.#ticker = LinkTicker.get(options.timers);
-    this.#checkTimer = this.#ticker.add((turn) => this.#check(turn));
+    this.#checkTimer = this.#ticker.add((turn) => {
+      this.#check(turn);
+      return this.#countIdleTicks(turn);
+    });
   }
 
   /** Call on the dialing end after the greeting, which must be the first frame. Pings only if the need has changed. */
@@ -103,16 +118,19 @@ export class LinkKeepalive {
   /** With `toleratesStalls`, the Link outlasts a stall of the thread that dialed it while its node sends on other Links. */
   shareActivity(node: NodeActivity, { toleratesStalls }: { toleratesStalls: boolean }): void {
     this.#node = node;
+    (node.checks ??= new Set()).add(this.#checkTimer);
     this.#toleratesStalls = toleratesStalls;
   }
 
   onSent(): void {
+    this.#checkTimer.wake();
     this.#sentMs = this.#options.clock.monotonicMs();
     this.#unansweredMs = undefined;
     if (!this.#isAccepted) this.#awaitedMs ??= this.#sentMs;
   }
 
   onReceived(bytes: number): void {
+    this.#checkTimer.wake();
     this.#receivedMs = this.#node.heardMs = this.#options.clock.monotonicMs();
     this.#unansweredMs ??= this.#receivedMs;
     this.#awaitedMs = this.#isQuiet ? undefined : this.#receivedMs;
@@ -139,6 +157,7 @@ export class LinkKeepalive {
   stop(): void {
     this.#isAccepted = false;
     this.#checkTimer.cancel();
+    this.#node.checks?.delete(this.#checkTimer);
     this.#heartbeatTimer?.cancel();
   }
 
@@ -149,7 +168,10 @@ export class LinkKeepalive {
     const dueMs = Math.min(nowMs, this.#checkedMs + PING_MS);
     this.#checkedMs = nowMs;
     if (isReading() && this.#hasTimedOut(dueMs)) {
-      if (!this.#isAccepted && this.#hasReceived) this.#ticker.timedOutMs = nowMs;
+      if (!this.#isAccepted && this.#hasReceived) {
+        this.#ticker.timedOutMs = nowMs;
+        this.#ticker.wakeAll();
+      }
       return onTimeout();
     }
     this.announceNeed();
@@ -157,7 +179,37 @@ export class LinkKeepalive {
     else if (this.#isAccepted) this.#answer(nowMs);
     // After one timeout, all Links are checked, because this node may be the one that is cut off.
     else if (this.#ticker.timedOutMs > this.#sentMs) this.#options.ping(this.#value);
-    else if (turn % (QUIET_PING_MS / PING_MS) === 0) this.#pingIfIdle(QUIET_PING_MS);
+    else this.#pingQuietLink(turn, nowMs);
+  }
+
+  #pingQuietLink(turn: number, nowMs: number): void {
+    const { getInboundActivity, ping } = this.#options;
+    const idleMs = nowMs - this.#sentMs;
+    const isDue = (periodMs: number): boolean =>
+      idleMs > periodMs - PING_MS / 2 ||
+      // Links that stay idle return to their own turns, so that their pings do not come in bursts.
+      (this.#quietPingMs === this.#sentMs && turn % (periodMs / PING_MS) === 0);
+    if (!isDue(QUIET_PING_MS)) return;
+    const isPeerUp = nowMs - (getInboundActivity?.()?.heardMs ?? -Infinity) <= QUIET_PING_MS;
+    if (isPeerUp && !isDue(2 * QUIET_PING_MS)) return;
+    ping(this.#value);
+    this.#quietPingMs = this.#sentMs;
+  }
+
+  /** Returns how soon the next check can have work, unless the Link is used or woken. */
+  #countIdleTicks(turn: number): number {
+    const { canSleep = false, getInboundActivity } = this.#options;
+    if (!canSleep || !this.#isQuiet || this.#awaitedMs !== undefined) return 1;
+    const countUntil = (timeMs: number): number => (timeMs - this.#checkedMs) / TICK_MS;
+    if (this.#isAccepted)
+      return this.#unansweredMs === undefined ? countUntil(this.#receivedMs + QUIET_MS_MAX) : 1;
+    const heardMs = Math.min(
+      getInboundActivity?.()?.heardMs ?? -Infinity,
+      this.#sentMs + QUIET_PING_MS,
+    );
+    const turns = QUIET_PING_MS / TICK_MS;
+    const untilPing = Math.round(countUntil(Math.max(this.#sentMs, heardMs) + QUIET_PING_MS));
+    return Math.min(turns - (turn % turns), untilPing);
   }
 
   #answer(nowMs: number): void {

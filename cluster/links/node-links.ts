@@ -28,7 +28,8 @@ import { JOIN_PROTOCOL, handleJoin } from './join-protocol.ts';
 import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
 import { LinkDialer } from './link-dialer.ts';
-import type { LinkKeepalive, NodeActivity } from './link-keepalive.ts';
+import { challengeNode, type LinkKeepalive, type NodeActivity } from './link-keepalive.ts';
+import { LinkTicker } from './link-ticker.ts';
 import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 import type { NatsAccess } from './nats/nats-access.ts';
@@ -370,6 +371,7 @@ export class NodeLinks {
   /** Sets the nodes to which Links are quiet. */
   setDistantPeers(nodes: ReadonlySet<number>): void {
     this.#distantPeers = nodes;
+    LinkTicker.get(REAL_TIMERS).wakeAll();
     this.#publishDialSettings();
   }
 
@@ -381,7 +383,7 @@ export class NodeLinks {
 
   #challenge(node: number): void {
     const activity = this.#activity.get(node);
-    if (activity !== undefined) activity.suspectedMs = REAL_CLOCK.monotonicMs();
+    if (activity !== undefined) challengeNode(activity, REAL_CLOCK.monotonicMs());
   }
 
   /** Nodes that have a Link to this node, and are therefore in the same cluster and epoch. */
@@ -481,7 +483,11 @@ export class NodeLinks {
       const link = dialTlsLink(
         socket,
         { ...this.#greeting, lane },
-        { needsHeartbeats, isQuiet: () => via === DIRECT },
+        {
+          needsHeartbeats,
+          isQuiet: () => via === DIRECT,
+          getInboundActivity: () => this.#activity.get(to),
+        },
       );
       socket.on('data', onData).once('close', onClose);
       this.#trackLink(link, socket);

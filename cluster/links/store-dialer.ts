@@ -9,8 +9,10 @@ import { invariant } from '../../core/invariant.ts';
 import type { Link } from '../../core/link.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { LinkDialer } from './link-dialer.ts';
 import { DIRECT, routeChangedError, type Route } from './link-router.ts';
+import { LinkTicker } from './link-ticker.ts';
 import type { NatsAccess } from './nats/nats-access.ts';
 import { NatsBus } from './nats/nats-bus.ts';
 import { dialTlsLink, type Greeting } from './tls-link.ts';
@@ -75,6 +77,7 @@ export class StoreDialer {
     if (!isDeepStrictEqual(settings.certificates, this.#settings.certificates))
       this.#dialer.renew(settings.certificates, [...this.#open.keys()]);
     this.#settings = settings;
+    LinkTicker.get(REAL_TIMERS).wakeAll();
     if (this.#bus !== undefined) this.#bus.certificates = settings.certificates;
     for (const [link, { to, via }] of this.#open)
       if (via !== this.#getVia(to)) link.close(routeChangedError());

@@ -6,7 +6,8 @@ import { describe, it } from 'mocha';
 import type { Link } from '../../core/link.ts';
 import { RECORD, SlabWriter, forEachRecord, holdPayload, type Slab } from '../../core/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { LinkKeepalive, type NodeActivity } from './link-keepalive.ts';
+import { challengeNode, LinkKeepalive, type NodeActivity } from './link-keepalive.ts';
+import { LinkTicker } from './link-ticker.ts';
 import { acceptTlsLink, dialTlsLink } from './tls-link.ts';
 
 const STEP_MS = 40;
@@ -26,6 +27,7 @@ async function connect(
   const time = { clock, timers: clock };
   const state = { controlFrames: 0, isClosed: false, received: [] as Slab[] };
   const node: NodeActivity = { heardMs: -Infinity };
+  const inbound: NodeActivity = { heardMs: -Infinity };
   const toSocket = (stream: Duplex): TLSSocket => {
     // Each chunk is one frame, and the first word of a control frame has its highest bit set.
     stream.on('data', (frame: Buffer) => (state.controlFrames += frame.readUInt32LE(0) >>> 31));
@@ -40,7 +42,12 @@ async function connect(
   const dialed = dialTlsLink(
     toSocket(near),
     {},
-    { time, isQuiet, ...(needsHeartbeats && { needsHeartbeats }) },
+    {
+      time,
+      isQuiet,
+      getInboundActivity: () => inbound,
+      ...(needsHeartbeats && { needsHeartbeats }),
+    },
   );
   dialed.listen(events);
   const accepted = await new Promise<Link>((done) =>
@@ -66,8 +73,18 @@ async function connect(
     return state.controlFrames / seconds;
   };
   const hearNode = (): void => void (node.heardMs = clock.monotonicMs());
-  const suspectNode = (): void => void (node.suspectedMs = clock.monotonicMs());
-  return { suspectNode, dialed, accepted, state, run, hearNode, silenceDialer: () => near.cork() };
+  const suspectNode = (): void => challengeNode(node, clock.monotonicMs());
+  const hearPeer = (): void => void (inbound.heardMs = clock.monotonicMs());
+  return {
+    hearPeer,
+    suspectNode,
+    dialed,
+    accepted,
+    state,
+    run,
+    hearNode,
+    silenceDialer: () => near.cork(),
+  };
 }
 
 describe('a quiet TLS Link', () => {
@@ -81,9 +98,43 @@ describe('a quiet TLS Link', () => {
     let isQuiet = true;
     const { run, state } = await connectQuiet(undefined, () => isQuiet);
     for (isQuiet of [true, false, true]) {
-      await run(6);
+      await run(35);
       assert.deepEqual([await run(45), state.isClosed], [isQuiet ? 2 / 15 : 2, false]);
     }
+  });
+
+  it('needs no ping while a request is answered every 14 seconds', async () => {
+    const { run, dialed, accepted } = await connectQuiet();
+    for (let i = 0; i < 8; i++) {
+      send(dialed);
+      await turn();
+      send(accepted);
+      assert.equal(await run(14), 0);
+    }
+  });
+
+  it('pings half as often while the peer sends on other Links, and notices its loss as early', async () => {
+    for (const phase of [0, 10, 20]) {
+      const { run, state, hearPeer, silenceDialer } = await connectQuiet();
+      await run(60 + phase, hearPeer);
+      assert.deepEqual([await run(30, hearPeer), state.isClosed], [2 / 30, false]);
+      silenceDialer();
+      await run(19);
+      assert.ok(state.isClosed);
+    }
+  });
+
+  it('is checked only around its pings, or when it is woken', async () => {
+    const clock = new VirtualTime();
+    let checks = 0;
+    const { run } = await connectQuiet(clock, () => ++checks > 0);
+    await run(30);
+    checks = 0;
+    await run(15);
+    assert.ok(checks <= 3, `${checks} checks`);
+    checks = 0;
+    await run(15, () => LinkTicker.get(clock).wakeAll());
+    assert.equal(checks, 15);
   });
 
   it('stays open while only one end sends data', async () => {

@@ -10,7 +10,12 @@ import { SLAB_BYTES, Slab } from '../../core/record.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
 import { FramedLink, encodeControl, CONTROL_BYTES } from './framed-link.ts';
-import { LinkKeepalive, SILENT_MS_MAX, type KeepaliveTime } from './link-keepalive.ts';
+import {
+  LinkKeepalive,
+  SILENT_MS_MAX,
+  type KeepaliveTime,
+  type NodeActivity,
+} from './link-keepalive.ts';
 import { NatsTransport, type DirectTransport, type NatsRoute } from './nats/nats-transport.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -35,6 +40,7 @@ interface TransportOptions {
   readonly needsHeartbeats?: () => boolean;
   /** Whether the Link may be quiet (link-keepalive.ts). */
   readonly isQuiet?: () => boolean;
+  readonly getInboundActivity?: () => NodeActivity | undefined;
   readonly time?: KeepaliveTime;
   readonly nats?: NatsRoute | undefined;
 }
@@ -125,7 +131,7 @@ class TlsTransport implements DirectTransport {
   constructor(
     socket: TLSSocket,
     broken: (cause: unknown) => void,
-    { needsHeartbeats, isQuiet, time = REAL_TIME }: TransportOptions = {},
+    { needsHeartbeats, isQuiet, getInboundActivity, time = REAL_TIME }: TransportOptions = {},
   ) {
     this.#socket = socket;
     this.#onError = broken;
@@ -143,6 +149,8 @@ class TlsTransport implements DirectTransport {
       ...time,
       needsHeartbeats,
       isQuiet,
+      getInboundActivity,
+      canSleep: true,
       isConnecting: () => socket.connecting,
       isReading: () => this.#onFrame !== undefined,
       ping: (value) => {
