@@ -43,6 +43,10 @@ import { createMembership } from './create-membership.ts';
 import { decodeClusterMap } from '../broker/runtime/map-codec.ts';
 import { hasRole, type ConfigOrigins } from '../platform/config/config.ts';
 import { divideMemory } from '../platform/config/memory-budget.ts';
+import { readNodeShare } from '../platform/config/node-share.ts';
+import { getPoolSizes } from '../platform/system/pool-sizes.ts';
+import { setPeakHeapGrowth } from './threads/heap-flags.ts';
+import { trackPeakLoad } from './threads/peak-heaps.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import type { Backups } from '../services/recovery/backup/backups.ts';
 import { settleBoth } from './settle-both.ts';
@@ -133,7 +137,14 @@ export class ParleyNode {
   /** Set once the node starts serving requests. */
   #addresses: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
-  readonly #probe = new WorkProbe(() => this.#accounts?.opened?.database, REAL_TIMERS);
+  readonly #probe = new WorkProbe(
+    () => this.#accounts?.opened?.database,
+    REAL_TIMERS,
+    () => ({
+      node: this.#options.config.nodeId,
+      nodeCount: this.#options.membership.map?.members.length ?? 1,
+    }),
+  );
   #storeWatch: StoreWatch | undefined;
   #losses: LossWatch | undefined;
   #dependencies: DependencyWatch | undefined;
@@ -504,10 +515,14 @@ export class ParleyNode {
   }
 
   #spawnStore(keyFile: KeyEncryptionKey, cluster: Cluster): StoreCalls {
-    const { config, log, membership } = this.#options;
+    const { config, origins, log, membership } = this.#options;
     const isJoining = hasMarker(config.dataDir, 'joining');
+    const peakBytes =
+      origins.memoryBytes === 'default'
+        ? getPoolSizes(readNodeShare(config)).peakBudgetBytes
+        : config.memoryBytes;
     this.#store = startStore({
-      options: buildStoreOptions({ config, cluster, keyFile, membership, isJoining }),
+      options: buildStoreOptions({ config, cluster, keyFile, membership, isJoining, peakBytes }),
       onClusterMap: async (map) => membership.accept(map),
       onShardCount: async (shards) => recordSplit(cluster, shards, { ...config, log }),
       waitForEngineAccess: async () => this.#links?.waitForEngineAccess(),
@@ -517,7 +532,10 @@ export class ParleyNode {
     });
     const threads = { store: this.#store.calls, gateway: () => this.#gateway?.calls };
     const isClustered = this.#links !== undefined;
-    this.#storeWatch = new StoreWatch({ ...threads, isClustered, timers: REAL_TIMERS });
+    const getGrowth = trackPeakLoad(config, peakBytes, () => process.memoryUsage.rss());
+    const onPoll = async (): Promise<void> =>
+      setPeakHeapGrowth(getGrowth(await threads.store.getUnflushedBytes()));
+    this.#storeWatch = new StoreWatch({ ...threads, isClustered, onPoll, timers: REAL_TIMERS });
     return this.#store.calls;
   }
 

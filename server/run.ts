@@ -12,6 +12,7 @@ import type { Logger } from '../core/observe.ts';
 import { getCleartextWarnings } from '../platform/config/cleartext-warnings.ts';
 import { createConfigCommand, hasRole, loadConfig } from '../platform/config/config.ts';
 import { divideMemory, getMemoryWarnings } from '../platform/config/memory-budget.ts';
+import { readNodeShare } from '../platform/config/node-share.ts';
 import type { NodeOptions } from './node.ts';
 import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
@@ -270,7 +271,7 @@ function readConfig({ flags, defaults }: RunOptions): ReturnType<typeof loadConf
       readSettingsFile,
     });
     if (loaded.origins.memoryBytes !== 'default') return loaded;
-    const memoryBytes = getPoolSizes().memoryBudgetBytes;
+    const memoryBytes = getPoolSizes(readNodeShare(loaded.config)).memoryBudgetBytes;
     return { ...loaded, config: Object.freeze({ ...loaded.config, memoryBytes }) };
   } catch (error) {
     printStartFailure(error);

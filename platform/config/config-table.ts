@@ -382,7 +382,7 @@ export const CONFIG_TABLE = {
     512 * MIB,
     'bytes',
     { min: 256 * MIB, max: 1024 * GIB },
-    'Memory budget from which the node sizes its caches, buffers and heaps. It is not a hard limit. With less than 1 GiB of memory, the default is half of the memory, and at least 256 MiB. Raise it if more than about 10,000 conversations are active at once.',
+    'Memory budget from which the node sizes its caches, buffers and heaps. It is not a hard limit. With less than 1 GiB of memory, the default is half of the memory, and at least 256 MiB. Unless you set it, a node under heavy load uses a [peak budget](../operate/running.md#memory) of up to 2 GiB.',
   ),
   flushBytesMax: integer(
     0,
@@ -1079,7 +1079,7 @@ export const CONFIG_TABLE = {
     0,
     'threads',
     { min: 0, max: 16 },
-    'Number of threads that serve clients. More than one requires Linux. With 0, the node uses up to four, depending on its cores and memory, and a broker in a cluster uses one.',
+    'Number of threads that serve clients. More than one requires Linux. With 0, the node uses up to four, depending on its share of the machine’s cores and memory. With more than 16 brokers, a broker uses one.',
   ),
   rateLimits: reloadable(
     choice(

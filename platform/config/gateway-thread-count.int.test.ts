@@ -5,7 +5,10 @@ import type { Config } from './config-table.ts';
 import { countGatewayThreads } from './gateway-thread-count.ts';
 import type { MachineResources } from '../system/machine-resources.ts';
 
-function count(machine: Partial<MachineResources>, config: Partial<Config> = {}): number {
+function count(
+  machine: Partial<MachineResources & { brokers: number }>,
+  config: Partial<Config> = {},
+): number {
   return countGatewayThreads(
     {
       gatewayThreads: 0,
@@ -31,9 +34,16 @@ describe('the number of gateway threads', () => {
     assert.equal(count({}, { memoryBytes: 16 * GIB }), 1);
   });
 
-  it('leaves the cores to the stores in a cluster, unless the node has no store', () => {
+  it('is one for a broker with little memory or in a large cluster', () => {
     const clusterNodes = ['1=a:1', '2=b:1', '3=c:1'];
-    assert.equal(count({}, { clusterNodes }), 1);
+    assert.deepEqual(
+      [2, 3, 16].map((size) => count({ memoryBytes: size * GIB }, { clusterNodes })),
+      [1, 2, 3],
+    );
+    assert.deepEqual(
+      [16, 17].map((brokers) => count({ brokers }, { clusterNodes })),
+      [3, 1],
+    );
     assert.equal(count({}, { clusterNodes, roles: ['gateway'] }), 4);
   });
 

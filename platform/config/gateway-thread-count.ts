@@ -1,16 +1,28 @@
 /** Chooses the number of gateway threads (docs/operate/gateway-threads.md). */
+import { GIB } from '../../core/units.ts';
 import type { MachineResources } from '../system/machine-resources.ts';
 import type { Config } from './config-table.ts';
 import { getPoolSizes } from '../system/pool-sizes.ts';
 
 type ThreadSettings = Pick<Config, 'gatewayThreads' | 'memoryBytes' | 'roles' | 'clusterNodes'>;
 
-export function countGatewayThreads(config: ThreadSettings, machine: MachineResources): number {
+/** Each thread adds a Link to every store, which costs a larger cluster more than the thread gains. */
+const THREADED_BROKERS_MAX = 16;
+/** A pod without a CPU limit sees all cores of its host, so its memory tells whether it is meant to be small. */
+const BROKER_BYTES_PER_THREAD = 2 * GIB;
+
+/** `machine` is the node's share. */
+export function countGatewayThreads(
+  config: ThreadSettings,
+  machine: MachineResources & { readonly brokers?: number },
+): number {
   // macOS and Windows do not balance connections among the sockets that share a port.
   if (machine.platform !== 'linux') return 1;
   if (config.gatewayThreads > 0) return config.gatewayThreads;
   const isBroker = config.roles.includes('broker');
-  // The store limits a replicating broker, and its machine may run several nodes.
-  if (isBroker && config.clusterNodes.length > 0) return 1;
-  return getPoolSizes(machine).gatewayThreads(isBroker, config.memoryBytes);
+  const { brokers = config.clusterNodes.length, memoryBytes } = machine;
+  const threads = getPoolSizes(machine).gatewayThreads(isBroker, config.memoryBytes);
+  if (!isBroker || brokers === 0) return threads;
+  if (brokers > THREADED_BROKERS_MAX) return 1;
+  return Math.min(threads, Math.ceil(memoryBytes / BROKER_BYTES_PER_THREAD));
 }

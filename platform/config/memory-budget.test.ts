@@ -13,6 +13,16 @@ describe('divideMemory', () => {
     assert.deepEqual(divideMemory({ ...UNSET, memoryBytes: GIB }), Object.fromEntries(doubled));
   });
 
+  it('gives the peak budget to no share that a light load fills', () => {
+    const config = { ...UNSET, memoryBytes: 512 * MIB };
+    assert.deepEqual(divideMemory(config, 2 * GIB), {
+      ...divideMemory(config),
+      flushBytesMax: 64 * MIB,
+      unflushedBytesMax: 512 * MIB,
+      residentBytesMax: 512 * MIB,
+    });
+  });
+
   it('is never given a size that was meant in MiB', () => {
     const env = { PARLEY_FLUSH_BYTES_MAX: '256' };
     assert.throws(

@@ -2,7 +2,7 @@
 import { GIB, KIB, MIB } from '../../core/units.ts';
 import type { Config } from './config-table.ts';
 
-type MemorySettings = Pick<
+export type MemorySettings = Pick<
   Config,
   'memoryBytes' | 'flushBytesMax' | 'stateCacheBytes' | 'residentBytesMax'
 >;
@@ -26,16 +26,24 @@ export const SHARE_MINIMUMS: readonly (readonly [keyof MemorySettings, number])[
   ['residentBytesMax', 4 * MIB],
 ];
 
-/** A setting other than 0 overrides its share. Shares that stop paying off at some size are capped there. */
-export function divideMemory(config: MemorySettings): MemoryShares {
+/**
+ * A setting other than 0 overrides its share. Shares that stop paying off at some size are capped there. `peakBytes` sizes
+ * only the shares that a small server never fills, however long it runs.
+ */
+export function divideMemory(
+  config: MemorySettings,
+  peakBytes: number = config.memoryBytes,
+): MemoryShares {
   const share = (divisor: number, bytesMax = Infinity): number =>
     Math.min(Math.floor(config.memoryBytes / divisor), bytesMax);
+  const peakShare = (divisor: number, bytesMax = Infinity): number =>
+    Math.min(Math.floor(peakBytes / divisor), bytesMax);
   return {
-    flushBytesMax: config.flushBytesMax || share(32, 256 * MIB),
+    flushBytesMax: config.flushBytesMax || peakShare(32, 256 * MIB),
     // This is only reached while the disk stalls. A limit near `flushBytesMax` would reject sends after brief stalls.
-    unflushedBytesMax: 2 * config.flushBytesMax || share(4, GIB / 2),
+    unflushedBytesMax: 2 * config.flushBytesMax || peakShare(4, GIB / 2),
     hotTailBytesMax: share(32, 256 * MIB),
-    residentBytesMax: config.residentBytesMax || share(4),
+    residentBytesMax: config.residentBytesMax || peakShare(4),
     blockCacheBytesMax: share(32),
     stateCacheBytes: config.stateCacheBytes || share(64),
     retainedLogBytes: share(1024, 4 * MIB),

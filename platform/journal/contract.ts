@@ -45,6 +45,8 @@ export interface PositionStore {
   renewIfSettled?(): Promise<boolean>;
   /** True if the last `renewIfSettled` found no other worker. */
   isAlone?(): boolean;
+  /** The interval at which the current leases must be renewed, if it can exceed RENEW_MS. */
+  getRenewMs?(): number;
   /** Rejects with LeaseLostError, and saves nothing, if another worker now holds one of the shards. */
   save(positions: readonly ShardPosition[]): Promise<void>;
   /** Renews this worker's leases while it is busy. */
@@ -110,6 +112,6 @@ export interface Consumer {
   onChangesSkipped?(): Promise<void>;
 }
 
-/** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. */
+/** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. Both are longer in a large cluster. */
 export const LEASE_MS = 7000;
 export const RENEW_MS = 2000;

@@ -110,6 +110,16 @@ function follow(journal: Journal, positions: PositionStore, consumer: Consumer):
 }
 
 describe('the journal follower', () => {
+  it('renews its leases at the interval that they need', async () => {
+    let renewals = 0;
+    const positions = Object.assign(new FakePositionStore(0), {
+      getRenewMs: () => 10_000,
+      renewIfSettled: async () => ++renewals > 0,
+    });
+    await follow(new FakeJournal(0), positions, new RecordingConsumer()).advance(35_000);
+    assert.equal(renewals, 3);
+  });
+
   it('counts as stalled while a shard keeps failing, but not while it is idle or behind', async () => {
     const [journal, consumer, time] = [
       new FakeJournal(0, 0),

@@ -206,9 +206,10 @@ export class JournalFollower extends Job {
   async #renewLeases(): Promise<void> {
     const { positions, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const idleMs = positions.isAlone?.() === true ? ALONE_RENEW_MS : RENEW_MS;
+    const busyMs = positions.getRenewMs?.() ?? RENEW_MS;
+    const idleMs = positions.isAlone?.() === true ? ALONE_RENEW_MS : busyMs;
     // Idle rounds are aligned with the other timers, so a round may start slightly early.
-    if (nowMs - this.#renewMs < (this.#isIdle ? idleMs - CALM_STEP_MS / 2 : RENEW_MS)) return;
+    if (nowMs - this.#renewMs < (this.#isIdle ? idleMs - CALM_STEP_MS / 2 : busyMs)) return;
     await this.#savePositions();
     const mustReload = this.#renewMs === -Infinity;
     if (!mustReload && (await positions.renewIfSettled?.()) === true) {

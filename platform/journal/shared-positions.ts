@@ -7,8 +7,10 @@ import { countShards, type ShardCount } from '../../core/shard-count.ts';
 import { buildLeaseEnd, LeaseLostError } from '../jobs/lease.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { migrate, type Migration, runTransaction } from '../database/migrate.ts';
-import { LEASE_MS, type PositionStore, type ShardPosition } from './contract.ts';
+import { LEASE_MS, RENEW_MS, type PositionStore, type ShardPosition } from './contract.ts';
 import { buildExpiryCheck } from '../database/lease-expiry.ts';
+import { getPollStride } from '../database/poll-stride.ts';
+import { REAL_CLOCK } from '../system/real-time.ts';
 
 interface SharedPositionsOptions {
   readonly database: Database;
@@ -54,22 +56,36 @@ export const MIGRATIONS: readonly Migration[] = [
   },
 ];
 const LOCK_MS = 120_000;
-const LEASE_END = buildLeaseEnd(LEASE_MS);
 const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
 /** A heartbeat lasts as long as a lease, so other workers take over the shards of a dead worker immediately. */
 const IS_ALIVE = `not ${buildExpiryCheck('seen_until', LEASE_MS)}`;
-/** Saving a position also renews its lease, so the renewal that follows does not write that row again. */
-const JUST_RENEWED = `held_until >= statement_timestamp() + interval '${LEASE_MS - 250} ms' and not ${IS_EXPIRED}`;
-const HEARTBEAT = `update ${SCHEMA}.workers set seen_until = ${LEASE_END} where consumer = $1 and worker = $2`;
-const RENEWAL = `update ${SCHEMA}.positions set held_until = ${LEASE_END}
-  where consumer = $1 and holder = $2 and held_until > clock_timestamp()`;
 const TRANSACTION_MS_MAX = 30_000;
+
+/** Returns the SQL for leases that outlast one missed renewal. A statement that uses it needs `renewMs` in its name. */
+function buildLeaseSql(renewMs: number) {
+  const leaseMs = LEASE_MS + 2 * (renewMs - RENEW_MS);
+  const end = buildLeaseEnd(leaseMs);
+  return {
+    renewMs,
+    end,
+    // Saving a position also renews its lease, so the renewal that follows does not write that row again.
+    isJustRenewed: `held_until >= statement_timestamp() + interval '${leaseMs - 250} ms' and not ${IS_EXPIRED}`,
+    heartbeat: `update ${SCHEMA}.workers set seen_until = ${end} where consumer = $1 and worker = $2`,
+    renewal: `update ${SCHEMA}.positions set held_until = ${end}
+      where consumer = $1 and holder = $2 and held_until > clock_timestamp()`,
+  };
+}
 
 export class SharedPositions implements PositionStore {
   readonly #options: SharedPositionsOptions;
   /** The number of shards that `acquire` last returned. */
   #heldCount = 0;
   #isAlone = false;
+  /** The number of live workers at the last count. */
+  #workerCount = 1;
+  #lease = buildLeaseSql(RENEW_MS);
+  /** In a large cluster, a worker that got no shard does not try again before this time. */
+  #nextAcquireMs = -Infinity;
   /** The fair share at the last renewal. */
   #fairShare = Infinity;
   /** The number of shards that are known to have a row. */
@@ -115,6 +131,9 @@ export class SharedPositions implements PositionStore {
       this.#floors.clear();
       return [];
     }
+    const startMs = REAL_CLOCK.monotonicMs();
+    if (startMs < this.#nextAcquireMs) return [];
+    this.#resizeLease();
     const rows = await this.#transaction(async (session) => {
       const fair = await this.#computeFairShare(session);
       const { consumer, worker } = this.#options;
@@ -127,7 +146,7 @@ export class SharedPositions implements PositionStore {
       );
       // Use an array, because a plain subquery may be re-evaluated for each row, which defeats the limit.
       await session.run(
-        `update ${SCHEMA}.positions set holder = $2, held_until = ${LEASE_END} where consumer = $1 and shard = any(array(
+        `update ${SCHEMA}.positions set holder = $2, held_until = ${this.#lease.end} where consumer = $1 and shard = any(array(
            select shard from ${SCHEMA}.positions
            where consumer = $1 and (holder = $2 or ${IS_EXPIRED})
            order by holder <> $2, shard limit $3 for update skip locked))`,
@@ -140,6 +159,7 @@ export class SharedPositions implements PositionStore {
       );
     });
     this.#heldCount = rows.length;
+    if (rows.length === 0) this.#nextAcquireMs = startMs + this.#lease.renewMs - RENEW_MS;
     const floors = this.#floors;
     this.#floors = new Map(rows.map((row) => [Number(row['shard']), Number(row['position'])]));
     return rows
@@ -162,7 +182,7 @@ export class SharedPositions implements PositionStore {
     }));
     const saved = await database.query(
       {
-        name: 'consumer_save',
+        name: `consumer_save_${this.#lease.renewMs}`,
         text: `with given as (select * from json_to_recordset($3::json)
             as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean, floor bigint)),
           held as materialized (select shard from ${SCHEMA}.positions p
@@ -172,7 +192,7 @@ export class SharedPositions implements PositionStore {
           update ${SCHEMA}.positions p
           set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole),
             held_until = case when held_until > clock_timestamp()
-              then ${LEASE_END} else held_until end
+              then ${this.#lease.end} else held_until end
           from given r where p.consumer = $1 and p.shard = r.shard and p.shard = any($5::integer[])
             and (select count(*) from held) = $4
           returning p.shard`,
@@ -186,25 +206,28 @@ export class SharedPositions implements PositionStore {
 
   async renew(): Promise<void> {
     const { database, consumer, worker } = this.#options;
-    const text = `with seen as (${HEARTBEAT}) ${RENEWAL}`;
-    await database.query({ name: 'consumer_keep', text }, [consumer, worker]);
+    const { renewMs, heartbeat, renewal } = this.#lease;
+    const text = `with seen as (${heartbeat}) ${renewal}`;
+    await database.query({ name: `consumer_keep_${renewMs}`, text }, [consumer, worker]);
   }
 
   async renewIfSettled(): Promise<boolean> {
     if (this.#options.isCutOff?.() === true) return false;
     await this.#addShards();
     const { consumer, worker } = this.#options;
+    this.#resizeLease();
+    const { renewMs, heartbeat, renewal, isJustRenewed } = this.#lease;
     const held = this.#heldCount;
     const wantsMore = held < this.#fairShare;
     // Thousands of workers may run this, so each reads the others' positions only while it lacks shards.
     const own = 'shard = any($3::integer[])';
     const [row] = await this.#options.database.query(
       {
-        name: 'consumer_hold_as_before',
-        text: `with seen as (${HEARTBEAT}),
-          kept as (${RENEWAL} and ${own} and not (${JUST_RENEWED}) returning epoch)
+        name: `consumer_hold_as_before_${renewMs}`,
+        text: `with seen as (${heartbeat}),
+          kept as (${renewal} and ${own} and not (${isJustRenewed}) returning epoch)
           select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
-              where consumer = $1 and holder = $2 and ${own} and ${JUST_RENEWED}) as begun, count(*) as all,
+              where consumer = $1 and holder = $2 and ${own} and ${isJustRenewed}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
             (select sum(position) from ${SCHEMA}.positions where consumer = $1 and holder = $2 and ${own}) as reached,
             (select count(*) from ${SCHEMA}.positions
@@ -214,7 +237,8 @@ export class SharedPositions implements PositionStore {
       [consumer, worker, [...this.#floors.keys()], wantsMore],
     );
     this.#fairShare = this.#toFairShare(row);
-    this.#isAlone = Number(row?.['all']) === 1;
+    this.#workerCount = Number(row?.['all']);
+    this.#isAlone = this.#workerCount === 1;
     if (row?.['is_seen'] !== true || Number(row['begun']) !== held) return false;
     if (Number(row['reached']) < [...this.#floors.values()].reduce((sum, one) => sum + one, 0))
       return false;
@@ -224,6 +248,16 @@ export class SharedPositions implements PositionStore {
 
   isAlone(): boolean {
     return this.#isAlone;
+  }
+
+  getRenewMs(): number {
+    return this.#lease.renewMs;
+  }
+
+  /** Call only before all leases are renewed, so that the interval never outgrows a stored lease. */
+  #resizeLease(): void {
+    const renewMs = RENEW_MS * getPollStride(this.#workerCount);
+    if (renewMs !== this.#lease.renewMs) this.#lease = buildLeaseSql(renewMs);
   }
 
   /** Whether calling `acquire` would leave this worker's set of shards unchanged. Intended for workers that stay busy for a long time. */
@@ -315,7 +349,7 @@ export class SharedPositions implements PositionStore {
     const { consumer, worker, isHelper } = this.#options;
     await session.run(
       `insert into ${SCHEMA}.workers as w (consumer, worker, is_helper, seen_until)
-       values ($1, $2, $3, ${LEASE_END})
+       values ($1, $2, $3, ${this.#lease.end})
        on conflict (consumer, worker) do update
        set is_helper = excluded.is_helper, seen_until = excluded.seen_until`,
       [consumer, worker, isHelper],
@@ -325,6 +359,7 @@ export class SharedPositions implements PositionStore {
        from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`,
       [consumer],
     );
+    this.#workerCount = Number(counted?.['all']);
     return this.#toFairShare(counted);
   }
 

@@ -68,6 +68,12 @@ describe('the pools', () => {
     assert.deepEqual(size(64, 0.5), [1, 1, 256, 256]);
   });
 
+  it('have a larger peak budget above 2 GiB', () => {
+    const peakGib = (gib: number): number =>
+      getPoolSizes({ platform: 'linux', cores: 2, memoryBytes: gib * GIB }).peakBudgetBytes / GIB;
+    assert.deepEqual([0.5, 1, 2, 4, 8, 64].map(peakGib), [0.25, 0.5, 0.5, 1, 2, 2]);
+  });
+
   it('have a minimum and a maximum', () => {
     assert.deepEqual(size(0.1, 0.1), [1, 1, 128, 256]);
     assert.deepEqual(size(256, 1024), [16, 2, 1024, 512]);

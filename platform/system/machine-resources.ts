@@ -19,8 +19,11 @@ export interface MemoryLimit {
 const UNRECLAIMABLE_V1 = /^total_(?:rss|shmem) (\d+)$/gm;
 const UNRECLAIMABLE_V2 = /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unreclaimable) (\d+)$/gm;
 
-/** Takes CPU affinity and the limits of a container or a systemd unit into account. `root` contains /proc and /sys. */
-export function readMachineResources(root: string = '/'): MachineResources {
+/**
+ * Takes CPU affinity and the limits of a container or a systemd unit into account. `root` contains /proc and /sys. A
+ * resource without such a limit is divided among `nodes`.
+ */
+export function readMachineResources(root: string = '/', nodes: number = 1): MachineResources {
   // Node applies a CPU quota itself, but some versions ignore a quota of less than one core.
   const quotas = listCgroups(root, 'cpu').map((dir) => {
     const read = (name: string): string => readKernelFile(join(dir, name));
@@ -28,10 +31,10 @@ export function readMachineResources(root: string = '/'): MachineResources {
     const [quota = 0, period = 0] = limit.split(/\s+/).map(Number);
     return quota > 0 ? quota / period : Infinity;
   });
-  const limitBytes = findContainerLimit(root)?.bytes ?? totalmem();
+  const limitBytes = findContainerLimit(root)?.bytes ?? totalmem() / nodes;
   return {
     platform: process.platform,
-    cores: Math.min(availableParallelism(), ...quotas),
+    cores: Math.min(availableParallelism() / (quotas.some(Number.isFinite) ? 1 : nodes), ...quotas),
     memoryBytes: Math.min(limitBytes, process.constrainedMemory() || Infinity),
   };
 }

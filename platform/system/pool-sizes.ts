@@ -5,6 +5,8 @@ import { readMachineResources, type MachineResources } from './machine-resources
 interface PoolSizes {
   /** The default of PARLEY_MEMORY_BYTES, from which the caches are sized. */
   readonly memoryBudgetBytes: number;
+  /** The default budget under heavy load. */
+  readonly peakBudgetBytes: number;
   readonly gatewayThreads: (isBroker: boolean, budgetBytes: number) => number;
   readonly pushThreads: (budgetBytes: number) => number;
   readonly passwordThreads: (hashKib: number) => number;
@@ -33,8 +35,10 @@ const PASSWORD_THREAD_MB = 16;
 export function getPoolSizes(machine: MachineResources = readMachineResources()): PoolSizes {
   const { cores } = machine;
   const memoryMb = machine.memoryBytes / MIB;
+  const budgetMb = fit([256, 512], memoryMb / 2);
   return {
-    memoryBudgetBytes: fit([256, 512], memoryMb / 2) * MIB,
+    memoryBudgetBytes: budgetMb * MIB,
+    peakBudgetBytes: fit([budgetMb, 2048], memoryMb / 4) * MIB,
     // Each thread adds a Link to every store, and a store has only one thread.
     gatewayThreads: (isBroker, budgetBytes) =>
       fit(

@@ -68,6 +68,7 @@ import {
   loadMailer,
   loadOidcProvider,
 } from '../../services/accounts/access/sign-in-adapters.ts';
+import { readNodeShare } from '../../platform/config/node-share.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 import type { StandbyReads } from '../../platform/database/standby-reads.ts';
 import { Job } from '../../platform/jobs/job.ts';
@@ -166,8 +167,8 @@ export async function startAccounts(
     if (isSealed) await opened.beginNameEncryption();
     migration = createMigrationJob(opened, { ...options, isSealed }, stopping.signal);
     migration.start();
-    const hashThreads = getPoolSizes().passwordThreads(config.passwordMemoryKib);
-    passwords = createPasswordHasher(config, hashThreads);
+    const { passwordThreads } = getPoolSizes(readNodeShare(config));
+    passwords = createPasswordHasher(config, passwordThreads(config.passwordMemoryKib));
     userGroups = await startUserGroups(options, opened);
     const mailer = await loadMailer(config, log);
     const provider = await loadOidcProvider(config, log, options.clock);

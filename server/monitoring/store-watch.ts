@@ -11,6 +11,8 @@ export type WatchedShard = Pick<ShardReport, 'shard' | 'leader' | 'isAbsent' | '
 interface StoreWatchOptions {
   readonly isClustered: boolean;
   readonly timers: Timers;
+  /** Other periodic calls to the store, which share this timer to spare an idle node the wakeups. */
+  readonly onPoll?: () => Promise<void>;
   readonly store: {
     isDiskLow(): Promise<boolean>;
     report(scope: 'held'): Promise<{ readonly shards: readonly WatchedShard[] }>;
@@ -75,7 +77,7 @@ export class StoreWatch {
     this.#isPolling = true;
     const { store, isClustered } = this.#options;
     try {
-      this.#isDiskLow = await store.isDiskLow();
+      [this.#isDiskLow] = await Promise.all([store.isDiskLow(), this.#options.onPoll?.()]);
       if (isClustered) this.#recordLeaders((await store.report('held')).shards);
       const { warnings } = this;
       const gateway = this.#options.gateway();

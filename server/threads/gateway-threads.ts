@@ -13,7 +13,7 @@ import type { GatewayPorts } from './http-frontend.ts';
 import { RevocationBarrier } from './revocation-barrier.ts';
 import type { Thread } from './spawn.ts';
 import { attributeCalls } from './call-owners.ts';
-import { readMachineResources } from '../../platform/system/machine-resources.ts';
+import { readNodeShare } from '../../platform/config/node-share.ts';
 
 interface GatewayThreadsOptions {
   readonly config: Config;
@@ -34,7 +34,7 @@ export class GatewayThreads {
   readonly #config: Config;
 
   static async create(options: GatewayThreadsOptions): Promise<GatewayThreads> {
-    const length = countGatewayThreads(options.config, readMachineResources());
+    const length = countGatewayThreads(options.config, readNodeShare(options.config));
     const dialPorts = await Promise.all(Array.from({ length }, options.createDialPort));
     return new GatewayThreads(options, dialPorts);
   }

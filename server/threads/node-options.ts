@@ -31,6 +31,8 @@ interface StoreInputs {
   /** Absent for a store that runs without a server. */
   readonly membership?: { readonly list: NodeList; readonly map: ClusterMap | undefined };
   readonly isJoining: boolean;
+  /** The memory budget under heavy load. Defaults to the usual budget. */
+  readonly peakBytes?: number;
 }
 
 interface GatewayInputs {
@@ -54,9 +56,10 @@ export function buildStoreOptions({
   keyFile,
   membership,
   isJoining,
+  peakBytes,
 }: StoreInputs): Omit<StoreThreadOptions, 'control' | 'main'> {
   const list = membership?.list ?? getConfiguredList(config);
-  const memory = divideMemory(config);
+  const memory = divideMemory(config, peakBytes);
   const live = getLiveStoreOptions(config);
   return {
     name: 'store-0',

@@ -267,6 +267,10 @@ export class StoreHost {
     return this.#requireStore().budget.isDiskLow;
   }
 
+  async getUnflushedBytes(): Promise<number> {
+    return this.#requireStore().hotTail.unflushedBytes;
+  }
+
   /** Returns the slow operations in this wall-clock time range. */
   async getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]> {
     return this.#requireStore().loop.slow.findBetween(fromMs, throughMs);

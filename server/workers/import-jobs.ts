@@ -12,7 +12,6 @@ import type {
 } from '../../services/import-export/jobs/contract.ts';
 import { inheritedEnvironment } from '../../platform/system/launcher-client.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
-import { divideMemory } from '../../platform/config/memory-budget.ts';
 import { serveCalls } from '../../cluster/links/rpc.ts';
 import { conserveHeaps } from '../threads/heap-flags.ts';
 import type { WorkersOptions } from './workers-options.ts';
@@ -72,7 +71,7 @@ function forkJob({ config, log }: WorkersOptions, isDryRun: boolean, host: JobHo
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
-  if (!isDryRun) child.once('close', conserveHeaps(divideMemory(config).heapGrowthPercent));
+  if (!isDryRun) child.once('close', conserveHeaps());
   const port: Parameters<typeof serveCalls>[0] = {
     on: (event, listener) => child.on(event, listener),
     // The callback discards the error for a process that has exited.

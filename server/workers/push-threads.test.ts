@@ -18,17 +18,17 @@ describe('automatic push threads', () => {
   it('need three spare database connections each', async () => {
     const spare = [5, 6, 0];
     const countSpareConnections = async (): Promise<number> => spare.shift() ?? 0;
-    const check = new ConnectionCheck({ countSpareConnections }, 2, NOOP_LOGGER);
+    const check = new ConnectionCheck(countSpareConnections, 2, NOOP_LOGGER);
     for (const minutes of [0, 9, 10, 30])
       assert.equal(await check.hasEnough(minutes * 60_000), minutes >= 10);
   });
 
-  it('need spare cores and memory', () => {
+  it('need spare cores and memory, also on a broker in a cluster', () => {
     const config = {
       pushThreads: 'auto',
       memoryBytes: GIB / 2,
-      roles: [],
-      clusterNodes: [],
+      roles: ['broker'],
+      clusterNodes: ['1=a:1', '2=b:1', '3=c:1'],
     } as const;
     const count = (cores: number, gib: number): number =>
       countPushThreads(config, { platform: 'linux', cores, memoryBytes: gib * GIB });

@@ -5,7 +5,7 @@ import {
   PUSH_THREADS_FROM_RATE,
 } from '../../platform/config/push-thread-count.ts';
 import { Job } from '../../platform/jobs/job.ts';
-import { readMachineResources } from '../../platform/system/machine-resources.ts';
+import { readNodeShare } from '../../platform/config/node-share.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { PUSH_JOB, type PushThreads } from '../../services/push/contract.ts';
 import { PUSH } from '../../services/push/descriptor.ts';
@@ -38,9 +38,14 @@ class PushThreadPool implements PushThreads {
 
   constructor(options: WorkersOptions, node: PushNode, main: PushRuntime) {
     const { config, log } = options;
-    const length = countPushThreads(config, readMachineResources());
+    const share = readNodeShare(config);
+    const length = countPushThreads(config, share);
     this.#main = main;
-    this.#connections = new ConnectionCheck(main, length, log);
+    this.#connections = new ConnectionCheck(
+      () => main.countSpareConnections(share.localNodes),
+      length,
+      log,
+    );
     this.#threads = Array.from(
       { length },
       (_, i) => new PushThreadHost(`push-${i + 1}`, options, node),
@@ -97,14 +102,14 @@ class PushThreadPool implements PushThreads {
 }
 
 export class ConnectionCheck {
-  readonly #main: Pick<PushRuntime, 'countSpareConnections'>;
+  readonly #countSpare: () => Promise<number>;
   readonly #needed: number;
   readonly #log: Logger;
   #hasConnections = false;
   #nextCountMs = 0;
 
-  constructor(main: Pick<PushRuntime, 'countSpareConnections'>, threads: number, log: Logger) {
-    this.#main = main;
+  constructor(countSpare: () => Promise<number>, threads: number, log: Logger) {
+    this.#countSpare = countSpare;
     this.#needed = threads * PUSH.pool.poolMax;
     this.#log = log;
   }
@@ -112,7 +117,7 @@ export class ConnectionCheck {
   /** Once true, the result stays true. */
   async hasEnough(nowMs: number): Promise<boolean> {
     if (this.#hasConnections || nowMs < this.#nextCountMs) return this.#hasConnections;
-    const missing = this.#needed - (await this.#main.countSpareConnections());
+    const missing = this.#needed - (await this.#countSpare());
     this.#nextCountMs = nowMs + RECOUNT_MS;
     this.#hasConnections = missing <= 0;
     if (!this.#hasConnections)

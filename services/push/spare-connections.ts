@@ -4,16 +4,20 @@ import { readNumber } from '../../platform/database/rows.ts';
 
 /** The manual's allowance for a node without push threads. */
 const NODE_CONNECTIONS = 40;
-/** Pools shrink when idle, so each node counts with its whole allowance. Nodes that share an address count as one. */
+/** Pools shrink when idle, so each node counts with its whole allowance. */
 const COUNT_SPARE = {
   name: 'push-spare-connections',
-  text: `select (current_setting('max_connections')::int - greatest(
-      count(*) + current_setting('superuser_reserved_connections')::int,
-      ${NODE_CONNECTIONS} * greatest(1, count(distinct client_addr) filter (where application_name = 'parley'))
-    ))::int as spare from pg_stat_activity where datid is not null`,
+  text: `select floor((current_setting('max_connections')::int - greatest(used, ${NODE_CONNECTIONS} * nodes))::float8 / nodes)::int as spare
+    from (select count(*) + current_setting('superuser_reserved_connections')::int as used,
+        $1::int * greatest(1, count(distinct client_addr) filter (where application_name = 'parley')) as nodes
+      from pg_stat_activity where datid is not null) as activity`,
 };
 
-export async function countSpareConnections(database: Database): Promise<number> {
-  const [row] = await database.query(COUNT_SPARE, []);
+/** Returns one node's share, because the nodes of a cluster become busy at the same time. */
+export async function countSpareConnections(
+  database: Database,
+  nodesPerAddress: number,
+): Promise<number> {
+  const [row] = await database.query(COUNT_SPARE, [nodesPerAddress]);
   return row === undefined ? 0 : readNumber(row, 'spare');
 }

@@ -28,7 +28,8 @@ describe('a server with an invalid SMTP URL', () => {
     const connection = findRunningPostgres(fixture.server.dataDir) ?? assert.fail();
     const target = { ...connection, password: connection.password.reveal() };
     const database = new Database({ target, poolMax: 1 });
-    const spare = await countSpareConnections(database);
+    const spare = await countSpareConnections(database, 1);
+    assert.equal(await countSpareConnections(database, 3), Math.floor((spare - 80) / 3));
     await database.stop();
     const [row] = await fixture.runSql('show max_connections');
     assert.equal(spare, Number(row?.['max_connections']) - 40);

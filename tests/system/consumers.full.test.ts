@@ -118,6 +118,37 @@ describe('workers that share shards', () => {
     assert.deepEqual(await one.acquire(), saved);
   });
 
+  it('get longer leases only while there are more than 256 workers', async () => {
+    const [one, two] = [await worker('one'), await worker('two')];
+    const setOthers = (count: number): Promise<unknown> =>
+      bench.query(
+        target,
+        `delete from parley_consumers.workers where is_helper;
+         insert into parley_consumers.workers select 'test', n, true, 'infinity' from generate_series(1, ${count}) n`,
+      );
+    await one.save((await acquireShards(one)).map((shard) => at(shard, 9)));
+    for (const [others, renewMs] of [
+      [256, 4000],
+      [255, 2000],
+      [3000, 10_000],
+    ] as const) {
+      await setOthers(others);
+      for (let i = 0; i < 2; i++) {
+        await pass(one.getRenewMs());
+        assert.ok(await one.renewIfSettled());
+      }
+      assert.equal(one.getRenewMs(), renewMs);
+    }
+    await pass(15_000);
+    assert.deepEqual(await two.acquire(), []);
+    await pass(8000);
+    assert.equal((await two.acquire()).length, SHARDS);
+    // A worker without shards waits for its next turn.
+    assert.deepEqual(await one.acquire(), []);
+    await two.release();
+    assert.deepEqual(await one.acquire(), []);
+  });
+
   it('take over from a dead worker after the clock was set back', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
     await one.acquire();

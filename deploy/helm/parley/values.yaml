@@ -114,7 +114,7 @@ edge:
   nodeSelector: {}
   tolerations: []
 
-# If you raise the memory limit, set PARLEY_MEMORY_BYTES in `settings` to at most half of it.
+# A node sizes its memory budget and threads from these limits.
 resources:
   requests:
     cpu: 500m

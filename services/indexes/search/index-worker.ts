@@ -88,6 +88,7 @@ export class IndexWorker {
       acquire: () => this.#positions.acquire(),
       renewIfSettled: () => this.#positions.renewIfSettled(),
       isAlone: () => this.#positions.isAlone(),
+      getRenewMs: () => this.#positions.getRenewMs(),
       save: (positions) => this.#positions.save(positions),
       renew: () => this.#renewLeases(),
       release: () => this.#positions.release(),

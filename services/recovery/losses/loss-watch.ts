@@ -91,7 +91,9 @@ export class LossWatch {
     const database = this.#database;
     this.#unsubscribe = subscribeToWrites((table) => database.onWrite(table));
     const shared = { ...LOSS_JOB, timers: REAL_TIMERS, log: this.#deps.log };
-    const whenWritten = probe.whenNumber(TOTAL_WRITES, (total) => database.needsCheck(total));
+    const whenWritten = probe.whenNumber(TOTAL_WRITES, (total) => database.needsCheck(total), {
+      isShared: true,
+    });
     // The health checks report a store that cannot be checked.
     const check = async (): Promise<void> =>
       void (await this.#checkStores(this.#deps.membership.nodes, true));
