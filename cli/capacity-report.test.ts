@@ -23,7 +23,7 @@ describe('the settings in a capacity plan', () => {
     assert.match(formatThreeNodes(1000), /the defaults suit this size/);
     assert.match(formatThreeNodes(1000, { shards: 32 }), /Settings for this size/);
     for (const shards of [undefined, 32]) {
-      const text = formatThreeNodes(1_850_000, { shards });
+      const text = formatThreeNodes(5_000_000, { shards });
       assert.doesNotMatch(text, /(suit|Settings for) this size/);
       assert.match(text, /omit --nodes/);
     }

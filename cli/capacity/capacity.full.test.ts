@@ -257,18 +257,21 @@ describe('a capacity plan', () => {
     assert.deepEqual([busy.fits, busy.limit], [false, 'database']);
   });
 
-  it('gives a standalone server several gateway threads, and a broker in a cluster one', () => {
+  it('gives a node several gateway threads, except in a large cluster', () => {
     const query = { ...QUESTION, users: 3e6, nodes: 1 };
     const [one, several] = [planCapacity({ ...query, gatewayThreads: 1 }), planCapacity(query)];
     assert.deepEqual(
-      [several.gatewayThreads, planCapacity({ ...query, nodes: 3 }).gatewayThreads],
-      [3, 1],
+      [
+        several.gatewayThreads,
+        ...[16, 17].map((nodes) => planCapacity({ ...query, nodes }).gatewayThreads),
+      ],
+      [3, 3, 1],
     );
     assert.ok(several.used.gateway < one.used.gateway / 2 && several.used.store > one.used.store);
   });
 
   it('divides a machine among its nodes, and reserves connections for all of them', () => {
-    const query = { ...QUESTION, users: 12e6, nodesPerMachine: 3 };
+    const query = { ...QUESTION, users: 12e6, nodesPerMachine: 3, gatewayThreads: 1 };
     const shared = planCapacity(query);
     assert.deepEqual([shared.machines, shared.nodes], [3, 9]);
     const alone = planCapacity({ ...query, nodes: 9, nodesPerMachine: 1 });
@@ -304,7 +307,7 @@ describe('a capacity plan', () => {
 
   it('reserves memory for the Links to every other node', () => {
     const getBytes = (nodes: number): number =>
-      planCapacity({ ...QUESTION, users: 1, nodes }).memoryBytes;
+      planCapacity({ ...QUESTION, users: 1, nodes, gatewayThreads: 1 }).memoryBytes;
     assertNear(getBytes(13) - getBytes(3), 10 * 6 * 150e3, 0.001);
   });
 

@@ -15,6 +15,7 @@ import {
   listScaleSteps,
   type ScaleStep,
 } from '../../platform/config/scale-settings.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import { computeLeaseCores } from './lease-work.ts';
@@ -204,15 +205,16 @@ function toNodeRequest(request: PlanRequest, nodes: number): NodeRequest {
     memoryBytes: memoryBytes / nodesPerMachine,
     diskBytes: diskBytes / nodesPerMachine,
   };
+  const share = { ...machine, platform: 'linux', brokers: nodes === 1 ? 0 : nodes } as const;
   const settings = {
     gatewayThreads: request.gatewayThreads,
     pushThreads: CONFIG_TABLE.pushThreads.default,
-    memoryBytes: CONFIG_TABLE.memoryBytes.default,
+    memoryBytes: getPoolSizes(share).memoryBudgetBytes,
     roles: ['broker', 'gateway'] as const,
-    clusterNodes: nodes === 1 ? [] : ['other nodes'],
+    clusterNodes: [],
   };
-  const gatewayThreads = countGatewayThreads(settings, { ...machine, platform: 'linux' });
-  const pushThreads = countPushThreads(settings, { ...machine, platform: 'linux' });
+  const gatewayThreads = countGatewayThreads(settings, share);
+  const pushThreads = countPushThreads(settings, share);
   const hasPush = request.pushDevices > 0;
   // Without push lookups, standbys cost the primary more than they save.
   const isUseful = {
@@ -427,12 +429,13 @@ function computeCoreUsage(
   const { shape, groups } = traffic;
   const [hasNats, hasStandbys] = [steps.includes('nats'), steps.includes('standbys')];
   const push = computePushLoad(question, demand, shape.nodes);
-  // Only a single node starts push threads by default.
   const pushThreads =
-    (demand.notificationsPerSecond ?? 0) < PUSH_THREADS_FROM_RATE ? 0 : question.pushThreads;
+    (demand.notificationsPerSecond ?? 0) / shape.nodes < PUSH_THREADS_FROM_RATE
+      ? 0
+      : question.pushThreads;
   const [onMain, onThreads] = pushThreads === 0 ? [push.workerCores, 0] : [0, push.workerCores];
   const pushThread =
-    (onThreads * Math.ceil(shape.shards / Math.max(1, pushThreads))) / shape.shards;
+    (onThreads * Math.ceil(shape.shards / shape.nodes / Math.max(1, pushThreads))) / shape.shards;
   const reads: Partial<Record<Part | 'standby', number>> = hasStandbys
     ? computeStandbyCores(demand, shape.nodes)
     : { database: push.lookupCores / shape.nodes };
@@ -458,7 +461,7 @@ function computeCoreUsage(
     return {
       cores,
       count,
-      whole: sumBy(own, (part) => cores[part]) + onThreads,
+      whole: sumBy(own, (part) => cores[part]) + led * onThreads,
       slabs: work.gatewaySlabs.store,
     };
   });

@@ -18,7 +18,7 @@ function planUsage(nodes: number, users: number, workerUs: number): Plan['used']
 }
 
 describe('the push workers’ modeled time', () => {
-  it('leaves the main thread only on a busy single node', () => {
+  it('leaves the main thread only on a busy node', () => {
     const listAffected = (nodes: number, users: number): string[] => {
       const [cheap, costly] = [planUsage(nodes, users, 0), planUsage(nodes, users, 2000)];
       return (['main', 'push', 'cores'] as const).filter((limit) => costly[limit] > cheap[limit]);
@@ -26,5 +26,6 @@ describe('the push workers’ modeled time', () => {
     assert.deepEqual(listAffected(1, 300_000), ['push', 'cores']);
     assert.deepEqual(listAffected(1, 50_000), ['main', 'cores']);
     assert.deepEqual(listAffected(3, 300_000), ['main', 'cores']);
+    assert.deepEqual(listAffected(3, 330_000), ['push', 'cores']);
   });
 });
