@@ -24,10 +24,11 @@ import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
 import { clearLayout } from './settings/layout-cache.ts';
 import {
+  describeError,
+  describeReason,
   getInvalidField,
   getMetadata,
   getReason,
-  describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
 import { loadChatStrings, loadRareStrings, strings } from './i18n/strings.ts';
 
@@ -137,7 +138,7 @@ function getErrorText(error: unknown): string {
   if (needsInvitation) return strings.linkNeeded;
   if ('imported' in getMetadata(error)) return strings.importUnlinked;
   if (getInvalidField(error) === 'email') return strings.providerEmailNeeded;
-  return describeApproval(error) ?? describeReason(getReason(error));
+  return describeApproval(error) ?? describeError(error);
 }
 
 function getInitialAuthState(): AuthState {

@@ -6,7 +6,7 @@ import { Icon } from '../ui/icons.tsx';
 import { useHost } from '../ui/host.ts';
 import { useBack } from '../ui/use-back.ts';
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getMetadata, getReason } from '../text/reason-text.ts';
+import { describeError, getMetadata } from '../text/reason-text.ts';
 import { type Generation, type Task, useGeneration } from './use-generation.ts';
 
 interface PanelProps {
@@ -80,7 +80,7 @@ function Status({ phase, result, error }: Generation): ReactNode {
   if (phase === 'failed')
     return (
       <p className="error" role="alert">
-        {text.failures[getMetadata(error)['failure'] ?? ''] ?? describeReason(getReason(error))}
+        {text.failures[getMetadata(error)['failure'] ?? ''] ?? describeError(error)}
       </p>
     );
   const isEmpty = result?.sources.length === 0;

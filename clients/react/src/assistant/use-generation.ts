@@ -10,6 +10,7 @@ import {
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useRef, useState } from 'react';
 import { useEffectEvent } from '../ui/use-effect-event.ts';
+import { preferences } from '../ui/preferences.ts';
 
 export type Task = 'summary' | 'replies';
 
@@ -45,7 +46,7 @@ export function useGeneration(
     try {
       const info = await getAssistantInfo(client);
       update({ info });
-      if (localStorage.getItem(consentKey) !== info.host) return update({ phase: 'confirming' });
+      if (preferences.get(consentKey) !== info.host) return update({ phase: 'confirming' });
       const onProgress = (result: AssistantResult): void => update({ result });
       const request = { conversationId: id, threadRoot, signal, onProgress };
       const result = await (task === 'summary'
@@ -65,7 +66,7 @@ export function useGeneration(
     ...state,
     start: () => {
       if (state.phase === 'confirming' && state.info !== undefined)
-        localStorage.setItem(consentKey, state.info.host);
+        preferences.set(consentKey, state.info.host);
       setState({ phase: 'running', info: state.info });
       void run();
     },

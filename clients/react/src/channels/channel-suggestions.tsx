@@ -14,7 +14,7 @@ import { FlagAvatar } from '../art/flag.tsx';
 import { insertText } from '../composer/mentions.ts';
 import { strings } from '../i18n/strings.ts';
 import { getKnownChannels } from './channel-links.ts';
-import { useRequest } from '../ui/use-request.tsx';
+import { useLiveRequest } from './live-request.tsx';
 
 export interface ChannelSuggestionsProps {
   readonly conversation: Conversation;
@@ -105,7 +105,7 @@ function useMatches(
     () => listChannels(client, { query, typedIn, pageSize: LOADED_MAX }),
     [client, query, typedIn],
   );
-  const listed = useRequest(load, query === '' ? 0 : TYPING_PAUSE_MS).value?.channels ?? [];
+  const listed = useLiveRequest(load, query === '' ? 0 : TYPING_PAUSE_MS).value?.channels ?? [];
   const [{ rows }] = useConversations({ filter: 'all' }, LOADED_MAX);
   const names = new Map([
     ...rows.filter(({ channel }) => channel).map(({ id, name }) => [id, name] as const),

@@ -3,8 +3,8 @@ import { ConnectionError } from '@parley/sdk';
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
 import { useChatState } from './chat-provider.tsx';
+import { describeError } from '../text/reason-text.ts';
 
 export function NotConnected(): ReactNode {
   const { connection, hasUser, retry } = useChatState();
@@ -52,7 +52,7 @@ export function ProblemBanner(): ReactNode {
 }
 
 function describeProblem(error: Error): string {
-  if (!(error instanceof ConnectionError)) return describeReason(getReason(error));
+  if (!(error instanceof ConnectionError)) return describeError(error);
   const { kind, reason } = error;
   return (kind === 'signed-out' && strings.reasons[reason]) || strings.problems[kind];
 }

@@ -3,7 +3,6 @@ import type { Conversation, ScheduledItem, User } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { useRequest } from '../ui/use-request.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { strings } from '../i18n/strings.ts';
@@ -12,6 +11,7 @@ import { ScheduledItems } from '../schedule/scheduled-list.tsx';
 import { useScheduled } from '../schedule/use-scheduled.ts';
 import { getDisplayName } from '../text/names.ts';
 import { LegacyTimerNotice } from './legacy-timer-notice.tsx';
+import { useLiveRequest } from '../channels/live-request.tsx';
 
 export function ComposerNotices({ conversation }: { conversation: Conversation }): ReactNode {
   const { features, me } = useClient();
@@ -49,7 +49,7 @@ function useIsUnclaimed(peer: User | undefined): boolean {
       userId && (await client.call<{ unclaimed?: boolean }>('Users.Get', { userId })).unclaimed,
     [client, userId],
   );
-  return useRequest(load).value === true;
+  return useLiveRequest(load).value === true;
 }
 
 function ScheduledNotice({

@@ -29,7 +29,7 @@ import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
 import { countCodePoints } from '../text/form-text.ts';
-import { getReason, describeReason } from '../text/reason-text.ts';
+import { describeError, describeReason, getReason } from '../text/reason-text.ts';
 import { useStaging } from '../media/add-files.tsx';
 import type { StagedFiles } from '../media/staged-files.ts';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
@@ -200,9 +200,7 @@ function Unblock({ userId }: { userId: string }): ReactNode {
   const { people: users } = useClient();
   const notify = useToast();
   const free = (): void => {
-    users
-      .setContact(userId, 'none')
-      .catch((error: unknown) => notify(describeReason(getReason(error))));
+    users.setContact(userId, 'none').catch((error: unknown) => notify(describeError(error)));
   };
   return (
     <button type="button" className="link-button" onClick={free}>

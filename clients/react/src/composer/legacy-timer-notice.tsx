@@ -6,7 +6,9 @@ import { strings } from '../i18n/strings.ts';
 import { canSetTimer } from '../info/roles.ts';
 import { useToast } from '../ui/toasts.tsx';
 import { formatTimer } from '../text/message-timer.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
+import { describeError } from '../text/reason-text.ts';
+import { preferences } from '../ui/preferences.ts';
+import { useAction } from '../ui/use-action.ts';
 
 const KEY = 'parley.vanishing';
 
@@ -14,20 +16,17 @@ export function LegacyTimerNotice({ conversation }: { conversation: Conversation
   const info = useStore(conversation.info);
   const me = useMe();
   const notify = useToast();
+  const { run } = useAction((error) => notify(describeError(error)));
   const [timers, setTimers] = useState(readTimers);
   const messageTimerMs = timers[conversation.id];
   if (!messageTimerMs || (info.messageTimerMs > 0 && info.messageTimerMs <= messageTimerMs))
     return null;
   const dismiss = (): void => {
     const { [conversation.id]: _, ...others } = readTimers();
-    localStorage.setItem(KEY, JSON.stringify(others));
+    preferences.set(KEY, JSON.stringify(others));
     setTimers(others);
   };
-  const adopt = (): void => {
-    conversation
-      .update({ messageTimerMs })
-      .then(dismiss, (error: unknown) => notify(describeReason(getReason(error))));
-  };
+  const adopt = (): void => run(() => conversation.update({ messageTimerMs }).then(dismiss));
   return (
     <div className="composer-note legacy-timer">
       <p role="alert">
@@ -48,7 +47,7 @@ export function LegacyTimerNotice({ conversation }: { conversation: Conversation
 
 function readTimers(): Record<string, number> {
   try {
-    return { ...(JSON.parse(localStorage.getItem(KEY) ?? '{}') as Record<string, number>) };
+    return { ...(JSON.parse(preferences.get(KEY) ?? '{}') as Record<string, number>) };
   } catch {
     return {};
   }

@@ -9,10 +9,12 @@ import { Sheet } from '../ui/sheet.tsx';
 import { useRetainFocus } from '../ui/use-retain-focus.ts';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
+import { describeError, getReason } from '../text/reason-text.ts';
 import { useCatalog, useCustomEmoji } from './catalog.ts';
 import { EMOJI_FILE_TYPES, encodeEmojiFile } from './emoji-file.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
+import { useAction } from '../ui/use-action.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export function EmojiSheet({ onClose }: { readonly onClose: () => void }): ReactNode {
   const body = useRef<HTMLDivElement>(null);
@@ -157,27 +159,13 @@ function useChange(): {
 } {
   const catalog = useCatalog();
   const isLive = useConnection().phase === 'live';
-  const [isBusy, setBusy] = useState(false);
-  const [errorText, setErrorText] = useState('');
-  const run = (change: () => Promise<void>): void => {
-    setErrorText(isLive ? '' : strings.emojiOffline);
-    if (isBusy || !isLive) return;
-    setBusy(true);
-    change()
-      .then(() => catalog.reload())
-      .finally(() => setBusy(false))
-      .catch((error: unknown) => {
-        const reason = getReason(error);
-        setErrorText(strings.emojiErrors[reason ?? ''] ?? describeReason(reason));
-      });
-  };
+  const { run, isBusy, error, setError } = useAction(
+    (thrown) => strings.emojiErrors[getReason(thrown) ?? ''] ?? describeError(thrown),
+  );
   return {
-    run,
+    run: (change) =>
+      isLive ? run(() => change().then(() => catalog.reload())) : setError(strings.emojiOffline),
     isBusy,
-    alert: errorText && (
-      <p className="error" role="alert">
-        {errorText}
-      </p>
-    ),
+    alert: <ErrorMessage text={error} />,
   };
 }

@@ -1,10 +1,11 @@
 /** Reports a user or message to the server's operators. */
-import { type SubmitEvent, type ReactNode, useId, useState } from 'react';
+import { type ReactNode, useId } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
 import { useToast } from '../ui/toasts.tsx';
 import { readField } from '../text/form-text.ts';
-import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useAction } from '../ui/use-action.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export interface ReportSheetProps {
   readonly report: (text: string) => Promise<void>;
@@ -18,20 +19,15 @@ const TEXT_MAX = 1_000;
 export function ReportSheet({ report, isSealed, onClose }: ReportSheetProps): ReactNode {
   const id = useId();
   const notify = useToast();
-  const [problem, setProblem] = useState<string | undefined>(undefined);
-  const send = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    try {
-      await report(readField(e.currentTarget, 'text').trim());
-      onClose();
-      notify(strings.reported);
-    } catch (error) {
-      setProblem(describeReason(getReason(error)));
-    }
-  };
+  const { submit, error: problem } = useAction();
+  const send = submit(async (form) => {
+    await report(readField(form, 'text').trim());
+    onClose();
+    notify(strings.reported);
+  });
   return (
     <Sheet title={strings.report} close={onClose}>
-      <form className="sheet-body" onSubmit={(e) => void send(e)}>
+      <form className="sheet-body" onSubmit={send}>
         <div className="field">
           <label htmlFor={id}>{strings.whatIsWrong}</label>
           <textarea
@@ -49,11 +45,7 @@ export function ReportSheet({ report, isSealed, onClose }: ReportSheetProps): Re
             {isSealed === true ? strings.reportSealedNote : strings.reportNote}
           </p>
         </div>
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
         <button type="submit" className="button primary">
           {strings.report}
         </button>

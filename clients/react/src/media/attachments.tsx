@@ -19,6 +19,7 @@ import { getFileKind, getPreviewKind, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
 import { useHost } from '../ui/host.ts';
+import { useAction } from '../ui/use-action.ts';
 
 interface AttachmentsProps {
   readonly row: MessageRow;
@@ -130,19 +131,11 @@ function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
   const files = useFiles();
   const { conversationId } = useConversationScope();
   const notify = useToast();
-  const [isBusy, setBusy] = useState(false);
+  const { run, isBusy } = useAction((error) => notify(describeFileError(error)));
   const [isOpen, setOpen] = useState(false);
   const load = (): Promise<Blob> =>
     files.open(file, { conversationId, sequence: row.sequence ?? 0 });
-  const save = (): void => {
-    setBusy(true);
-    load()
-      .then(
-        (blob) => saveBlob(blob, file.name || strings.file),
-        (error: unknown) => notify(describeFileError(error)),
-      )
-      .finally(() => setBusy(false));
-  };
+  const save = (): void => run(async () => saveBlob(await load(), file.name || strings.file));
   const previewKind = getPreviewKind(file);
   const canPreview = previewKind === 'pdf' ? PdfPages !== undefined : previewKind !== undefined;
   return (

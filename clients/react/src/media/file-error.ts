@@ -1,8 +1,8 @@
 /** Explains why a file could not be opened. */
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getMetadata, getReason } from '../text/reason-text.ts';
+import { describeError, getMetadata } from '../text/reason-text.ts';
 
 export function describeFileError(error: unknown, fallback?: string): string {
   const cause = getMetadata(error)['cause'] ?? '';
-  return strings.fileCauses[cause] ?? fallback ?? describeReason(getReason(error));
+  return strings.fileCauses[cause] ?? fallback ?? describeError(error);
 }

@@ -9,6 +9,8 @@ import { EditSheet } from './schedule-sheets.tsx';
 import { formatDueTime, describeScheduleError, describeFailure } from './schedule-text.ts';
 import { useScheduled } from './use-scheduled.ts';
 import { describeLimit } from '../text/limit-text.ts';
+import { useAction } from '../ui/use-action.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export function ScheduledList(): ReactNode {
   return (
@@ -67,18 +69,14 @@ function ItemRow({ item, onEdit }: { item: ScheduledItem; onEdit: () => void }):
   const text = strings.schedule;
   const client = useClient();
   const { refresh } = useScheduled();
-  const [error, setError] = useState('');
+  const { error, ...action } = useAction(
+    (thrown) => describeLimit(thrown) ?? describeScheduleError(getReason(thrown)),
+  );
   const [isConfirming, setConfirming] = useState(false);
   const { message, state } = item;
   const run = (change: () => Promise<unknown>) => (): void => {
-    const isLive = client.connection.get().phase === 'live';
-    setError(isLive ? '' : text.offline);
-    if (isLive)
-      void change()
-        .catch((thrown: unknown) =>
-          setError(describeLimit(thrown) ?? describeScheduleError(getReason(thrown))),
-        )
-        .finally(refresh);
+    if (client.connection.get().phase === 'live') action.run(() => change().finally(refresh));
+    else action.setError(text.offline);
   };
   const cancel = run(() => cancelScheduled(client, item));
   return (
@@ -102,11 +100,7 @@ function ItemRow({ item, onEdit }: { item: ScheduledItem; onEdit: () => void }):
       {state === 'pending' && item.failureReason && (
         <p className="note">{item.failureReason === 'SLOW_MODE' ? text.slowMode : text.delayed}</p>
       )}
-      {error && (
-        <p className="error" role="alert">
-          {error}
-        </p>
-      )}
+      <ErrorMessage text={error} />
       {state !== 'sending' && (
         <div className="scheduled-actions">
           <button type="button" className="link-button" onClick={onEdit}>

@@ -8,6 +8,8 @@ import { getReason } from '../text/reason-text.ts';
 import { getPresets, parseLocalTime, toLocalTime } from './due-times.ts';
 import { formatDueTime, describeScheduleError } from './schedule-text.ts';
 import { describeLimit } from '../text/limit-text.ts';
+import { useAction } from '../ui/use-action.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 interface TimeSheetProps {
   readonly title: string;
@@ -31,25 +33,20 @@ export function TimeSheet(props: TimeSheetProps): ReactNode {
       ? props.initialMs
       : (presets[2]?.[1] ?? ''),
   );
-  const [isBusy, setBusy] = useState(false);
-  const [error, setError] = useState('');
+  const { run, isBusy, error } = useAction(
+    (thrown) => describeLimit(thrown) ?? describeScheduleError(getReason(thrown)),
+  );
   const due = typeof choice === 'number' ? choice : parseLocalTime(choice, Date.now());
   const invalid = typeof due === 'number' ? props.missing : text.invalid[due];
   const submit = async (dueTimeMs: number): Promise<void> => {
-    setBusy(true);
-    try {
-      await props.submit(dueTimeMs);
-      notify(text.confirmed(formatDueTime(dueTimeMs)));
-      props.onClose();
-    } catch (thrown) {
-      setError(describeLimit(thrown) ?? describeScheduleError(getReason(thrown)));
-      setBusy(false);
-    }
+    await props.submit(dueTimeMs);
+    notify(text.confirmed(formatDueTime(dueTimeMs)));
+    props.onClose();
   };
   const foot = (
     <FooterButton
       missing={isBusy ? text.saving : isLive ? invalid : text.offline}
-      onClick={() => void submit(Number(due))}
+      onClick={() => run(() => submit(Number(due)))}
     >
       {props.action}
     </FooterButton>
@@ -74,11 +71,7 @@ export function TimeSheet(props: TimeSheetProps): ReactNode {
           value={typeof choice === 'number' ? toLocalTime(choice) : choice}
           onChange={setChoice}
         />
-        {error && (
-          <p className="error" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorMessage text={error} />
       </div>
     </Sheet>
   );

@@ -1,7 +1,7 @@
 /** Explains a rejection by spam protection, a channel restriction or an upload limit. */
 import { getLocale, strings } from '../i18n/strings.ts';
 import { formatSize } from '../media/file-kind.ts';
-import { describeReason, getMetadata, getReason } from './reason-text.ts';
+import { describeError, getMetadata, getReason } from './reason-text.ts';
 import { createTimeFormatter } from './times.ts';
 
 const MINUTE_MS = 60_000;
@@ -24,7 +24,7 @@ export function describeLimit(error: unknown): string | undefined {
 
 /** Use this for any request that can create a conversation, add a member or upload a file. */
 export function describeLimitOrReason(error: unknown): string {
-  return describeLimit(error) ?? describeReason(getReason(error));
+  return describeLimit(error) ?? describeError(error);
 }
 
 function describeUploadLimit(error: unknown): string | undefined {

@@ -8,6 +8,10 @@ export function describeReason(reason: string | undefined): string {
   return strings.reasons[reason] ?? ofChat?.[reason] ?? strings.otherwise;
 }
 
+export function describeError(error: unknown): string {
+  return describeReason(getReason(error));
+}
+
 /** Like `describeReason`, but also explains why a new password was rejected. */
 export function describePasswordError(error: unknown): string {
   const reason = getReason(error);

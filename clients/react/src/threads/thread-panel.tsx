@@ -10,8 +10,9 @@ import { useIsReadOnly, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { ErrorBoundary, RenderError } from '../ui/error-boundary.tsx';
 import { useToast } from '../ui/toasts.tsx';
-import { describeReason, getReason } from '../text/reason-text.ts';
 import { useRoot } from '../ui/host.ts';
+import { useAction } from '../ui/use-action.ts';
+import { describeError } from '../text/reason-text.ts';
 
 export interface ThreadPanelProps {
   readonly conversation: Conversation;
@@ -92,12 +93,12 @@ function focusRoot(container: HTMLElement, root: number): void {
 function FollowButton({ thread }: { thread: Thread }): ReactNode {
   const { following = false } = useStore(thread.summary);
   const notify = useToast();
-  const toggle = (): void => {
-    thread.setFollowing(!following).then(
-      () => notify(following ? strings.unfollowedThread : strings.followedThread),
-      (error: unknown) => notify(describeReason(getReason(error))),
-    );
-  };
+  const { run } = useAction((error) => notify(describeError(error)));
+  const toggle = (): void =>
+    run(async () => {
+      await thread.setFollowing(!following);
+      notify(following ? strings.unfollowedThread : strings.followedThread);
+    }, following);
   return (
     <button type="button" className="link-button" disabled={useIsReadOnly()} onClick={toggle}>
       {following ? strings.unfollowThread : strings.followThread}

@@ -3,7 +3,8 @@ import type { MessageRow } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useToast } from '../ui/toasts.tsx';
-import { getReason, describeReason } from '../text/reason-text.ts';
+import { useAction } from '../ui/use-action.ts';
+import { describeError } from '../text/reason-text.ts';
 
 interface ButtonsProps {
   readonly row: MessageRow;
@@ -16,15 +17,10 @@ export function Buttons({ row, isActive, press }: ButtonsProps): ReactNode {
   const showToast = useToast();
   const [pressed, setPressed] = useState<string | undefined>(undefined);
   const { sequence } = row;
-  const choose = async (id: string): Promise<void> => {
-    if (sequence === undefined) return;
+  const { run, isBusy } = useAction((error) => showToast(describeError(error)));
+  const choose = (id: string): void => {
     setPressed(id);
-    try {
-      await press(sequence, id);
-    } catch (error) {
-      showToast(describeReason(getReason(error)));
-    }
-    setPressed(undefined);
+    if (sequence !== undefined) run(() => press(sequence, id));
   };
   return (
     <div className="bot-buttons">
@@ -35,9 +31,9 @@ export function Buttons({ row, isActive, press }: ButtonsProps): ReactNode {
               type="button"
               key={id}
               tabIndex={isActive ? 0 : -1}
-              aria-busy={pressed === id}
-              disabled={isReadOnly || sequence === undefined || pressed !== undefined}
-              onClick={() => void choose(id)}
+              aria-busy={isBusy && pressed === id}
+              disabled={isReadOnly || sequence === undefined || isBusy}
+              onClick={() => choose(id)}
             >
               <span className="clip">{label}</span>
             </button>

@@ -1,12 +1,13 @@
 /** Lists the users who reacted to a message. */
 import type { Conversation, MessageRow, Reactor } from '@parley/sdk';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
-import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useRequest } from '../ui/use-request.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export interface ReactionSheetProps {
   readonly conversation: Conversation;
@@ -15,26 +16,13 @@ export interface ReactionSheetProps {
 }
 
 export function ReactionSheet({ conversation, row, close }: ReactionSheetProps): ReactNode {
-  const [reactors, setReactors] = useState<readonly Reactor[] | undefined>(undefined);
-  const [errorText, setErrorText] = useState<string | undefined>(undefined);
-  useEffect(() => {
-    let isGone = false;
-    conversation.reactors(row.key).then(
-      (all) => !isGone && setReactors(all),
-      (error: unknown) => !isGone && setErrorText(describeReason(getReason(error))),
-    );
-    return () => {
-      isGone = true;
-    };
-  }, [conversation, row.key]);
+  const { value: reactors, errorText } = useRequest(
+    useCallback(() => conversation.reactors(row.key), [conversation, row.key]),
+  );
   return (
     <Sheet title={strings.reactions} close={close}>
       <div className="sheet-body" aria-busy={reactors === undefined}>
-        {errorText !== undefined && (
-          <p className="error" role="alert">
-            {errorText}
-          </p>
-        )}
+        <ErrorMessage text={errorText} />
         <ul className="card-list">
           {(reactors ?? []).map((reactor) => (
             <ReactorItem key={reactor.userId} reactor={reactor} />

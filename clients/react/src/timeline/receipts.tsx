@@ -1,13 +1,14 @@
 /** Receipt details: a message's delivery status, when it was sent, and who has received and read it. */
 import type { Conversation, MessageRow, Receipt } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useRequest } from '../ui/use-request.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export interface SheetProps {
   readonly conversation: Conversation;
@@ -35,24 +36,12 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
   const writtenMs = getQueuedTime(row);
   const formatDateTime = (timeMs: number): string =>
     `${times.formatDay(timeMs)}, ${times.formatTime(timeMs)}`;
-  const [receipts, setReceipts] = useState<readonly Receipt[] | undefined>(undefined);
-  const [errorText, setErrorText] = useState<string | undefined>(undefined);
-  useEffect(() => {
-    let isGone = false;
-    conversation
-      .receipts(sequence)
-      .who()
-      .then(
-        (all) => !isGone && setReceipts(all.filter(({ userId }) => userId !== me)),
-        (error: unknown) => !isGone && setErrorText(describeReason(getReason(error))),
-      );
-    return () => {
-      isGone = true;
-    };
-  }, [conversation, sequence, me]);
+  const { value: receipts, errorText } = useRequest(
+    useCallback(() => conversation.receipts(sequence).who(), [conversation, sequence]),
+  );
   const isRead = ({ readThrough = 0 }: Receipt): boolean => readThrough >= sequence;
   const has = (each: Receipt): boolean => isRead(each) || (each.deliveredThrough ?? 0) >= sequence;
-  const all = receipts ?? [];
+  const all = receipts?.filter(({ userId }) => userId !== me) ?? [];
   return (
     <Sheet title={strings.whoHasIt} close={close}>
       <div className="sheet-body" aria-busy={receipts === undefined}>
@@ -61,11 +50,7 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
             ? strings.sentAt(formatDateTime(row.timeMs))
             : strings.waitedUntil(formatDateTime(writtenMs), formatDateTime(row.timeMs))}
         </p>
-        {errorText !== undefined && (
-          <p className="error" role="alert">
-            {errorText}
-          </p>
-        )}
+        <ErrorMessage text={errorText} />
         <ReceiptList
           title={strings.readTitle}
           receipts={all.filter(isRead)}

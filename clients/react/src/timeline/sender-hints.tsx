@@ -10,6 +10,7 @@ import { getDisplayName } from '../text/names.ts';
 import { findUnreached, type Unreached } from './unreached-users.ts';
 import { writtenMentions } from './written-mentions.ts';
 import { describeLimitOrReason } from '../text/limit-text.ts';
+import { useAction } from '../ui/use-action.ts';
 import './sender-hints.css';
 
 interface HintProps {
@@ -45,6 +46,7 @@ function focusRow(e: MouseEvent<HTMLElement>): void {
 function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
   const client = useClient();
   const notify = useToast();
+  const { run } = useAction((error) => notify(describeLimitOrReason(error)));
   const info = useStore(conversation.info);
   const canAdd = usePermissions().allows('add_members', info) && info.canAdd && !info.groupDm;
   const isLive = useStore(client.connection).phase === 'live';
@@ -76,12 +78,11 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
     const hasHistory = !info.encrypted && (info.channel || info.settings.history === 'all');
     return hasHistory ? hints.added(name) : hints.addedWithoutHistory(name);
   };
-  const add = (userId: string): void => {
-    conversation.members.add([userId]).then(
-      () => setAdded((before) => [...before, userId]),
-      (error: unknown) => notify(describeLimitOrReason(error)),
-    );
-  };
+  const add = (userId: string): void =>
+    run(async () => {
+      await conversation.members.add([userId]);
+      setAdded((before) => [...before, userId]);
+    }, userId);
   const addable = users.filter((user) => canAdd && !user.disabled && !added.includes(user.userId));
   const tabIndex = isActive ? 0 : -1;
   return (

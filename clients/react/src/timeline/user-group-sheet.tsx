@@ -1,12 +1,13 @@
 /** Lists the current members of a mentioned user group. */
-import { listUserGroups, type UserGroup } from '@parley/sdk';
+import { listUserGroups } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
+import { useRequest } from '../ui/use-request.ts';
+import { ErrorMessage } from '../ui/error-message.tsx';
 
 export interface UserGroupSheetProps {
   readonly userGroupId: string;
@@ -17,22 +18,14 @@ export interface UserGroupSheetProps {
 
 export function UserGroupSheet({ userGroupId, written, close }: UserGroupSheetProps): ReactNode {
   const client = useClient();
-  const [loaded, setLoaded] = useState<{ group?: UserGroup | undefined; error?: string }>();
-  useEffect(() => {
-    listUserGroups(client, [userGroupId]).then(
-      ([group]) => setLoaded({ group }),
-      (error: unknown) => setLoaded({ error: describeReason(getReason(error)) }),
-    );
-  }, [client, userGroupId]);
-  const { group, error } = loaded ?? {};
+  const { value, errorText, isCurrent } = useRequest(
+    useCallback(() => listUserGroups(client, [userGroupId]), [client, userGroupId]),
+  );
+  const group = value?.[0];
   return (
     <Sheet title={group === undefined ? written : `@${group.handle}`} close={close}>
-      <div className="sheet-body" aria-busy={loaded === undefined}>
-        {loaded !== undefined && group === undefined && (
-          <p className="error" role="alert">
-            {error ?? strings.userGroupDeleted}
-          </p>
-        )}
+      <div className="sheet-body" aria-busy={!isCurrent}>
+        {isCurrent && !group && <ErrorMessage text={errorText ?? strings.userGroupDeleted} />}
         {group !== undefined && (
           <p className="note" dir="auto">
             {group.name !== undefined && `${group.name} · `}

@@ -3,20 +3,24 @@ import { type ReactNode, useId } from 'react';
 
 interface SettingSwitchProps {
   readonly label: string;
-  readonly note: string;
+  readonly note?: string;
+  readonly isDisabled?: boolean;
   readonly isOn: boolean;
   readonly onChange: (isOn: boolean) => void;
 }
 
-export function SettingSwitch({ label, note, isOn, onChange }: SettingSwitchProps): ReactNode {
+export function SettingSwitch(props: SettingSwitchProps): ReactNode {
+  const { label, note, isOn, isDisabled, onChange } = props;
   const id = useId();
   return (
     <div className="setting">
       <span className="grow">
         {label}
-        <span className="note" id={id}>
-          {note}
-        </span>
+        {note && (
+          <span className="note" id={id}>
+            {note}
+          </span>
+        )}
       </span>
       <button
         type="button"
@@ -24,7 +28,8 @@ export function SettingSwitch({ label, note, isOn, onChange }: SettingSwitchProp
         className="switch"
         aria-checked={isOn}
         aria-label={label}
-        aria-describedby={id}
+        aria-describedby={note && id}
+        disabled={isDisabled}
         onClick={() => onChange(!isOn)}
       />
     </div>

@@ -1,5 +1,5 @@
 /** A sign-in step with one or two fields. It shows an explanation, any error, and a way to go back. */
-import { type ReactNode, type SubmitEvent, useRef, useState } from 'react';
+import { type ReactNode, useRef } from 'react';
 import { Brand } from '../art/brand.tsx';
 import {
   getInvalidField,
@@ -7,6 +7,8 @@ import {
   getReason,
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeApproval, describeLongWait } from './form-validation.ts';
 
@@ -24,47 +26,27 @@ interface AuthFormProps {
 }
 
 export function AuthForm(props: AuthFormProps): ReactNode {
-  const [problem, setError] = useState<string | undefined>(undefined);
-  const isBusy = useRef(false);
-  const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    if (isBusy.current) return;
-    isBusy.current = true;
-    const form = e.currentTarget;
-    setError(undefined);
-    try {
-      await props.submit(form);
-    } catch (error) {
-      const reason = getReason(error) ?? 'BACKEND_UNAVAILABLE';
-      // An invitation is validated only after the emailed code is submitted.
-      const isUsedUp = reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
-      const text =
-        reason === 'WEAK_PASSWORD' ? describePasswordError(error) : describeReason(reason);
-      setError(
-        isUsedUp
-          ? strings.codeUnknown
-          : (describeApproval(error) ?? describeLongWait(error) ?? text),
-      );
-      form.querySelector('input')?.select();
-    } finally {
-      isBusy.current = false;
-    }
-  };
+  const form = useRef<HTMLFormElement>(null);
+  const { submit, error: problem } = useAction((error) => {
+    form.current?.querySelector('input')?.select();
+    const reason = getReason(error) ?? 'BACKEND_UNAVAILABLE';
+    // An invitation is validated only after the emailed code is submitted.
+    if (reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode')
+      return strings.codeUnknown;
+    if (reason === 'WEAK_PASSWORD') return describePasswordError(error);
+    return describeApproval(error) ?? describeLongWait(error) ?? describeReason(reason);
+  });
   return (
     <main className="gate">
       <div className="gate-main">
-        <form className="gate-card" noValidate onSubmit={(e) => void submit(e)}>
+        <form className="gate-card" noValidate ref={form} onSubmit={submit(props.submit)}>
           <div className="gate-brand">
             <Brand />
             <h1>{props.title}</h1>
             {props.text !== undefined && <p>{props.text}</p>}
           </div>
           {props.children}
-          {problem !== undefined && (
-            <p className="error" role="alert">
-              {problem}
-            </p>
-          )}
+          <ErrorMessage text={problem} />
           <button className="button primary" type="submit">
             {props.act}
           </button>

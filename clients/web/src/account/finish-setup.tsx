@@ -3,6 +3,7 @@ import { createChannel } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { strings } from '../i18n/strings.ts';
 import { InviteOptions } from './invite-people.tsx';
 import { SETUP_KEY } from './workspace.ts';
@@ -16,8 +17,8 @@ export function FinishSetup(): ReactNode {
   const [progress, setProgress] = useState<Progress>();
   const [isClosed, setClosed] = useState(false);
   useEffect(() => {
-    if (hasChannels === undefined || localStorage.getItem(SETUP_KEY) !== userId) return;
-    localStorage.removeItem(SETUP_KEY);
+    if (hasChannels === undefined || preferences.get(SETUP_KEY) !== userId) return;
+    preferences.set(SETUP_KEY, null);
     setProgress(hasChannels ? 'creating' : 'skipped');
     if (hasChannels)
       createChannel(client, { name: 'general', isDefault: true }).then(

@@ -1,12 +1,13 @@
 /** The group invite page for signed-out users. They can join with an account or, if the link allows it, as a guest. */
 import type { InvitePreview, User } from '@parley/sdk';
-import { type SubmitEvent, type ReactNode, useEffect, useId, useState } from 'react';
+import { type ReactNode, useEffect, useId, useState } from 'react';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
 import { Splash } from '../art/splash.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
@@ -115,18 +116,13 @@ function describeGuestError(error: unknown): string {
 
 function GuestForm({ form, code, onJoined }: InvitePageProps): ReactNode {
   const id = useId();
-  const [problem, setError] = useState<string | undefined>(undefined);
-  const join = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const displayName = readField(e.currentTarget, 'displayName').trim();
-    try {
-      onJoined(await form.auth.joinAsGuest({ invitation: code, displayName }));
-    } catch (error) {
-      setError(describeGuestError(error));
-    }
-  };
+  const { submit, error: problem } = useAction(describeGuestError);
+  const join = submit(async (fields) => {
+    const displayName = readField(fields, 'displayName').trim();
+    onJoined(await form.auth.joinAsGuest({ invitation: code, displayName }));
+  });
   return (
-    <form className="gate-guest" onSubmit={(e) => void join(e)}>
+    <form className="gate-guest" onSubmit={join}>
       <div className="field">
         <label htmlFor={id}>{strings.yourName}</label>
         <input

@@ -1,5 +1,7 @@
 /** Lets an admin choose the workspace's logo. The browser converts it to a small PNG, which also drops its metadata. */
-import { type ReactNode, useRef, useState } from 'react';
+import { type ReactNode, useRef } from 'react';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface LogoFieldProps {
@@ -15,12 +17,11 @@ const URL_LENGTH_MAX = 128 * 1024;
 
 export function LogoField({ url, onChange }: LogoFieldProps): ReactNode {
   const input = useRef<HTMLInputElement>(null);
-  const [hasFailed, setFailed] = useState(false);
+  const { run, error } = useAction(() => strings.badLogo);
   const choose = (field: HTMLInputElement): void => {
     const file = field.files?.[0];
     field.value = '';
-    setFailed(false);
-    if (file !== undefined) convertLogo(file).then(onChange, () => setFailed(true));
+    if (file !== undefined) run(() => convertLogo(file).then(onChange), file.name);
   };
   return (
     <div className="field">
@@ -38,11 +39,7 @@ export function LogoField({ url, onChange }: LogoFieldProps): ReactNode {
         )}
       </div>
       <input ref={input} type="file" accept="image/*" hidden onChange={(e) => choose(e.target)} />
-      {hasFailed && (
-        <p className="error" role="alert">
-          {strings.badLogo}
-        </p>
-      )}
+      <ErrorMessage text={error} />
     </div>
   );
 }

@@ -3,10 +3,11 @@ import type { User } from '@parley/sdk';
 import type { Auth, Entered, SecondFactorStep } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { TotpSecret } from './totp-secret.tsx';
 import { Field } from '@parley/react/internal/ui/field.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { AuthForm } from './auth-form.tsx';
 import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 import { requestPasskey } from './passkey.ts';
@@ -91,27 +92,18 @@ interface PasskeyButtonProps {
 }
 
 function PasskeyButton({ auth, step, options, onSignedIn }: PasskeyButtonProps): ReactNode {
-  const [problem, setError] = useState<string | undefined>(undefined);
+  const { run, error: problem, setError } = useAction();
   const use = async (): Promise<void> => {
-    setError(undefined);
     const passkey = await requestPasskey(options);
     if (passkey === undefined) return setError(strings.noPasskey);
-    try {
-      onSignedIn(await auth.continueSignIn({ ticket: step.ticket, passkey }));
-    } catch (error) {
-      setError(describeReason(getReason(error)));
-    }
+    onSignedIn(await auth.continueSignIn({ ticket: step.ticket, passkey }));
   };
   return (
     <>
-      <button type="button" className="button outline" onClick={() => void use()}>
+      <button type="button" className="button outline" onClick={() => run(use)}>
         {strings.usePasskey}
       </button>
-      {problem !== undefined && (
-        <p className="error" role="alert">
-          {problem}
-        </p>
-      )}
+      <ErrorMessage text={problem} />
     </>
   );
 }

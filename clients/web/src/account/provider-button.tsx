@@ -1,7 +1,9 @@
 /** A button that opens the single sign-on provider's sign-in page. */
 import type { Auth } from '@parley/sdk/auth';
-import { type ReactNode, useState } from 'react';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import type { ReactNode } from 'react';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 import { redirectToProvider } from './provider.ts';
 
@@ -23,19 +25,13 @@ export function ProviderButton({
   isAlone,
   returnTo,
 }: ProviderButtonProps): ReactNode {
-  const [isBusy, setBusy] = useState(false);
-  const [problem, setError] = useState<string | undefined>(undefined);
+  const { run, isBusy, error } = useAction((thrown) =>
+    getReason(thrown) === 'BACKEND_UNAVAILABLE' ? strings.providerAway : describeError(thrown),
+  );
   const go = async (): Promise<void> => {
-    if (isBusy) return;
-    setBusy(true);
-    setError(undefined);
-    try {
-      await redirectToProvider(auth, invite, { returnTo });
-    } catch (error) {
-      const reason = getReason(error);
-      setError(reason === 'BACKEND_UNAVAILABLE' ? strings.providerAway : describeReason(reason));
-      setBusy(false);
-    }
+    await redirectToProvider(auth, invite, { returnTo });
+    // The button stays busy while the provider's page loads, and until Back restores this page.
+    await new Promise((resolve) => addEventListener('pageshow', resolve, { once: true }));
   };
   return (
     <>
@@ -45,15 +41,11 @@ export function ProviderButton({
         className={isAlone ? 'button primary' : 'button outline'}
         aria-disabled={isBusy}
         autoFocus={isAlone}
-        onClick={() => void go()}
+        onClick={() => run(go)}
       >
         <bdi>{name === '' ? strings.signInElsewhere : strings.signInWith(name)}</bdi>
       </button>
-      {problem !== undefined && (
-        <p className="error" role="alert">
-          {problem}
-        </p>
-      )}
+      <ErrorMessage text={error} />
     </>
   );
 }

@@ -23,6 +23,7 @@ import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { clearStagedFiles } from '@parley/react/internal/media/staged-files.ts';
 import { readLayout } from '../settings/layout-cache.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { closeNotifications } from '../status/shown-notifications.ts';
 import { AuthContext } from './auth-context.ts';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';
@@ -103,8 +104,8 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
     isLeaving.current = true;
     const problem = await signOutAndWipe(client, auth);
     // Earlier versions stored disappearing message timers here.
-    localStorage.removeItem('parley.vanishing');
-    localStorage.removeItem(LAST_CONVERSATION_KEY);
+    preferences.set('parley.vanishing', null);
+    preferences.set(LAST_CONVERSATION_KEY, null);
     clearDismissals();
     onEnd(problem);
   };

@@ -12,6 +12,7 @@ import {
 } from '@parley/react/internal/text/reason-text.ts';
 import { AuthForm } from './auth-form.tsx';
 import { Field } from '@parley/react/internal/ui/field.tsx';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { EMAIL, type SignInValues } from './form-validation.ts';
 import { LogoField, toBase64 } from './logo-field.tsx';
 import { refreshWorkspace, SETUP_KEY } from './workspace.ts';
@@ -107,7 +108,7 @@ function SetupForm({ link, offersEmail, onSubmit, onExpired }: SetupFormProps): 
     try {
       const { userId } = await post<{ userId: string }>('/v1/setup', { ...account, ...workspace });
       // An export has its own #general.
-      if (!willImport) localStorage.setItem(SETUP_KEY, userId);
+      if (!willImport) preferences.set(SETUP_KEY, userId);
     } catch (error) {
       if (getReason(error) === 'STEP_EXPIRED') return onExpired();
       return reject(...toFieldError(error));

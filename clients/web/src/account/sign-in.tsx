@@ -1,7 +1,7 @@
 /** A combined sign-in and sign-up form. Errors are shown inline, and fields keep their text. */
 import type { User } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
-import { lazy, type SubmitEvent, type ReactNode, Suspense, useRef, useState } from 'react';
+import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
@@ -14,6 +14,8 @@ import {
   toFormError,
 } from './form-validation.ts';
 import { Field } from '@parley/react/internal/ui/field.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
 
@@ -101,19 +103,26 @@ function PasswordSignIn(props: SignInProps): ReactNode {
   const { terms, invite } = props;
   const [mode, setMode] = useState<SignInValues['mode']>(() => getInitialMode(props));
   const [needsCode, setNeedsCode] = useState(terms.mode === 'invite' && invite === undefined);
-  const [formError, setFormError] = useState<FormError | undefined>(undefined);
-  const [isBusy, setBusy] = useState(false);
+  const {
+    submit,
+    isBusy,
+    error: formError,
+    setError: setFormError,
+  } = useAction((error): FormError => ({ text: describeError(error) }));
   const form = useRef<HTMLFormElement>(null);
   const suggested = useRef('');
   const isNew = mode === 'sign-up';
   const isAwaited = isNew && props.isAwaited === true;
   const checkNote = isAwaited ? undefined : getEmailNote(terms, invite !== undefined && !needsCode);
 
-  const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    if (isBusy) return;
-    const entry = readForm(e.currentTarget, mode, terms, checkNote === undefined);
-    const found = validateForm(entry) ?? (await trySubmit(props.onSubmit, entry, setBusy));
+  const enter = async (fields: HTMLFormElement): Promise<void> => {
+    const entry = readForm(fields, mode, terms, checkNote === undefined);
+    const found =
+      validateForm(entry) ??
+      (await props.onSubmit(entry).then(
+        () => undefined,
+        (error: unknown) => toFormError(error, entry),
+      ));
     // The code field must be rendered before it can be focused.
     flushSync(() => {
       setFormError(found);
@@ -144,7 +153,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
           className="gate-card"
           noValidate
           onInput={(e) => fillUsername(e.currentTarget, e.target)}
-          onSubmit={(e) => void submit(e)}
+          onSubmit={submit(enter)}
         >
           <Heading {...props} isNew={isNew} />
           <Fields
@@ -354,22 +363,6 @@ function readForm(
     ...(isEmailOptional ? { optionalEmail: email || undefined } : { email }),
     inviteCode: has('inviteCode') ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
   };
-}
-
-async function trySubmit(
-  enter: (entry: SignInValues) => Promise<void>,
-  entry: SignInValues,
-  setBusy: (isBusy: boolean) => void,
-): Promise<FormError | undefined> {
-  setBusy(true);
-  try {
-    await enter(entry);
-    return undefined;
-  } catch (error) {
-    return toFormError(error, entry);
-  } finally {
-    setBusy(false);
-  }
 }
 
 function focusField(form: HTMLFormElement | null, name: string | undefined): void {

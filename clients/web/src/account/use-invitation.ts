@@ -1,14 +1,14 @@
 /** Fetches the preview of a group invitation, which the server returns to anyone who has the link. */
 import type { InvitePreview } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
-import { useEffect, useState } from 'react';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { useCallback } from 'react';
 
 const TYPED_MS = 600;
 
 export interface InvitationState {
-  readonly preview?: InvitePreview;
-  readonly error?: string;
+  readonly preview?: InvitePreview | undefined;
+  readonly error?: string | undefined;
 }
 
 /**
@@ -16,22 +16,7 @@ export interface InvitationState {
  * lookups per minute.
  */
 export function useInvitation(auth: Auth, invitation: string, typed = false): InvitationState {
-  const [found, setFound] = useState<InvitationState>({});
-  useEffect(() => {
-    let isGone = false;
-    setFound({});
-    if (invitation === '') return;
-    const load = (): void => {
-      auth.invitation(invitation).then(
-        (preview) => !isGone && setFound({ preview }),
-        (error: unknown) => !isGone && setFound({ error: describeReason(getReason(error)) }),
-      );
-    };
-    const timer = setTimeout(load, typed ? TYPED_MS : 0);
-    return () => {
-      isGone = true;
-      clearTimeout(timer);
-    };
-  }, [auth, invitation, typed]);
-  return found;
+  const load = useCallback(() => auth.invitation(invitation), [auth, invitation]);
+  const request = useRequest(invitation === '' ? undefined : load, typed ? TYPED_MS : 0);
+  return request.isCurrent ? { preview: request.value, error: request.errorText } : {};
 }

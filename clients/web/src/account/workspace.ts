@@ -1,5 +1,6 @@
 /** The workspace's name and logo. They are cached on the device, so they appear immediately and while offline. */
 import { useSyncExternalStore } from 'react';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 export interface Workspace {
   readonly name?: string;
@@ -12,18 +13,18 @@ const KEY = 'parley.workspace';
 export const SETUP_KEY = 'parley.setup';
 
 export function useWorkspace(): Workspace {
-  useSyncExternalStore(subscribe, () => localStorage.getItem(KEY));
+  useSyncExternalStore(subscribe, () => preferences.get(KEY));
   return readWorkspace();
 }
 
 export function readWorkspace(): Workspace {
-  return JSON.parse(localStorage.getItem(KEY) ?? '{}') as Workspace;
+  return JSON.parse(preferences.get(KEY) ?? '{}') as Workspace;
 }
 
 export async function refreshWorkspace(): Promise<void> {
   try {
     const response = await fetch('/v1/workspace');
-    if (response.ok) localStorage.setItem(KEY, JSON.stringify(await response.json()));
+    if (response.ok) preferences.set(KEY, JSON.stringify(await response.json()));
     dispatchEvent(new Event(KEY));
   } catch {
     // The cached values remain.

@@ -5,6 +5,7 @@
 import type { Auth } from '@parley/sdk/auth';
 import { createContext, useCallback, useContext, useEffect, useRef, useState } from 'react';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { adminStrings } from './admin-strings.ts';
 import type { AdminResponses } from './contract.ts';
 
@@ -115,39 +116,23 @@ export function useQuery<M extends AdminMethod>(
   mayChange?: (answer: AdminResponses[M]) => boolean,
 ): QueryResult<AdminResponses[M]> {
   const operator = useAdmin();
-  const requestKey = request === undefined ? undefined : JSON.stringify(request);
-  const [result, setResult] = useState<{
-    requestKey?: string;
-    answer?: AdminResponses[M];
-    error?: string;
-  }>({});
-  const [turn, setTurn] = useState(0);
-  useEffect(() => {
-    if (requestKey === undefined) return undefined;
-    let isGone = false;
-    operator.call(method, JSON.parse(requestKey) as object).then(
-      (answer) => !isGone && setResult({ requestKey, answer }),
-      (error: unknown) => !isGone && setResult({ requestKey, error: getErrorText(error) }),
-    );
-    return () => {
-      isGone = true;
-    };
-  }, [operator, method, requestKey, turn]);
-  const refetch = useCallback(() => setTurn((now) => now + 1), []);
-  const isOfThis = result.requestKey === requestKey && requestKey !== undefined;
-  const isWatched =
-    isOfThis &&
-    mayChange !== undefined &&
-    (result.answer === undefined || mayChange(result.answer));
+  const requestKey = JSON.stringify(request);
+  const { value, error, isCurrent, reload } = useRequest(
+    useCallback(
+      () => operator.call(method, JSON.parse(requestKey) as object),
+      [operator, method, requestKey],
+    ),
+  );
+  const isWatched = isCurrent && mayChange && (value === undefined || mayChange(value));
   // The timer starts when a response arrives, so that requests do not pile up on a slow server.
   useEffect(
-    () => (isWatched ? scheduleWhenVisible(refetch) : undefined),
-    [isWatched, result, refetch],
+    () => (isWatched ? scheduleWhenVisible(reload) : undefined),
+    [isWatched, value, error, reload],
   );
   return {
-    answer: isOfThis ? result.answer : undefined,
-    error: isOfThis ? result.error : undefined,
-    refetch,
+    answer: isCurrent ? value : undefined,
+    error: isCurrent && error !== undefined ? getErrorText(error) : undefined,
+    refetch: reload,
   };
 }
 

@@ -1,8 +1,9 @@
 /** The form for an application's policy, JWT sign-in, send hook and rate limit. */
 import { type ReactNode, useState } from 'react';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { ActionButton, ErrorMessage, Section, Switch, TextField } from './components.tsx';
+import { ActionButton, ErrorMessage, Section, TextField } from './components.tsx';
 import type { Application, Grant, JwtSettings, SendHookSettings } from './contract.ts';
 
 type Draft = Pick<Application, 'policy' | 'jwt' | 'sendHook' | 'requestsPerMinute'>;
@@ -96,7 +97,7 @@ function Optional<T>({ value, onEdit, label, initial, Editor }: OptionalProps<T>
   const isOn = Object.keys(value).length > 0;
   return (
     <div className="admin-card admin-fields">
-      <Switch label={label} isOn={isOn} onToggle={() => onEdit(isOn ? {} : initial)} />
+      <SettingSwitch label={label} isOn={isOn} onChange={() => onEdit(isOn ? {} : initial)} />
       {isOn && <Editor value={value} onEdit={onEdit} />}
     </div>
   );
@@ -148,11 +149,11 @@ function GrantFields({ value, onEdit }: EditorProps<Grant>): ReactNode {
       </div>
       <div className="admin-features">
         {Object.entries(apps.permissions).map(([name, label]) => (
-          <Switch
+          <SettingSwitch
             key={name}
             label={label}
             isOn={permissions.includes(name)}
-            onToggle={(isOn) => toggle(name, isOn)}
+            onChange={(isOn) => toggle(name, isOn)}
           />
         ))}
       </div>
@@ -182,11 +183,11 @@ function JwtFields({ value, onEdit }: EditorProps<JwtSettings>): ReactNode {
         />
       </label>
       {(['allowAnonymous', 'existingUsersOnly'] as const).map((name) => (
-        <Switch
+        <SettingSwitch
           key={name}
           label={apps.jwtFields[name]}
           isOn={value[name] === true}
-          onToggle={(isOn) => onEdit({ ...value, [name]: isOn })}
+          onChange={(isOn) => onEdit({ ...value, [name]: isOn })}
         />
       ))}
     </>
@@ -216,10 +217,10 @@ function HookFields({ value, onEdit }: EditorProps<SendHookSettings>): ReactNode
         value={String(value.timeoutMs || '')}
         onChange={(text) => onEdit({ ...value, timeoutMs: Number(text) })}
       />
-      <Switch
+      <SettingSwitch
         label={apps.hookAllow}
         isOn={value.onFailure === 'allow'}
-        onToggle={(isOn) => onEdit({ ...value, onFailure: isOn ? 'allow' : 'reject' })}
+        onChange={(isOn) => onEdit({ ...value, onFailure: isOn ? 'allow' : 'reject' })}
       />
     </>
   );

@@ -1,9 +1,10 @@
 /** The audit log page. */
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import type { AuditEntry } from './contract.ts';
 import { type AdminClient, useList, useAdmin } from './admin-client.ts';
-import { ActionButton, Rows, Switch } from './components.tsx';
+import { ActionButton, Rows } from './components.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { adminStrings } from './admin-strings.ts';
@@ -27,10 +28,10 @@ export function Audit(): ReactNode {
           hint={adminStrings.auditActHint}
         />
       </div>
-      <Switch
+      <SettingSwitch
         label={adminStrings.showPageViews}
         isOn={views !== ''}
-        onToggle={(isOn) =>
+        onChange={(isOn) =>
           replaceRoute(buildLink('audit', '', { by, about, act, views: isOn ? 'shown' : '' }))
         }
       />

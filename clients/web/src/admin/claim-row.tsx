@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { mailClaim } from './claim-calls.ts';
@@ -123,19 +124,16 @@ function ClaimActions({ claim, canMail, reload }: ClaimRowProps): ReactNode {
 function AddressForm({ claim, onSaved }: { claim: Claim; onSaved: () => unknown }): ReactNode {
   const admin = useAdmin();
   const [email, setEmail] = useState(claim.email ?? '');
-  const [error, setError] = useState<string | undefined>(undefined);
+  const { submit, error } = useAction(getErrorText);
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => form.current?.querySelector('input')?.focus(), []);
   return (
     <form
       ref={form}
       className="admin-fields"
-      onSubmit={(e) => {
-        e.preventDefault();
-        admin
-          .call('SetClaimEmail', { userId: claim.userId, email })
-          .then(onSaved, (thrown: unknown) => setError(getErrorText(thrown)));
-      }}
+      onSubmit={submit(() =>
+        admin.call('SetClaimEmail', { userId: claim.userId, email }).then(onSaved),
+      )}
     >
       <div className="admin-form">
         <TextField label={adminStrings.claimEmail} value={email} onChange={setEmail} />

@@ -3,6 +3,7 @@ import { type ReactNode, useId, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import type { ListResult } from './admin-client.ts';
 import { getErrorText } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
@@ -110,20 +111,13 @@ export function ActionButton({
   isDestructive = false,
   isMain = false,
 }: ActionButtonProps): ReactNode {
-  const [state, setState] = useState<'idle' | 'asking' | 'busy'>('idle');
-  const [problem, setError] = useState<string | undefined>(undefined);
+  const [isAsking, setAsking] = useState(false);
+  const { isBusy, error: problem, ...action } = useAction(getErrorText);
   const run = (): void => {
-    setState('busy');
-    setError(undefined);
-    act().then(
-      () => setState('idle'),
-      (error: unknown) => {
-        setState('idle');
-        setError(getErrorText(error));
-      },
-    );
+    setAsking(false);
+    action.run(act);
   };
-  if (state === 'asking' && confirmation !== undefined)
+  if (isAsking && confirmation !== undefined)
     return (
       <InlineConfirm
         question={confirmation[0]}
@@ -131,7 +125,7 @@ export function ActionButton({
         yes={label}
         no={adminStrings.cancel}
         isHarmless={isMain}
-        onCancel={() => setState('idle')}
+        onCancel={() => setAsking(false)}
         onConfirm={run}
       >
         {details}
@@ -148,11 +142,10 @@ export function ActionButton({
         type="button"
         className={className}
         aria-label={name}
-        aria-disabled={state === 'busy'}
+        aria-disabled={isBusy}
         onClick={() => {
-          if (state !== 'idle') return;
           if (confirmation === undefined) run();
-          else setState('asking');
+          else setAsking(!isBusy);
         }}
       >
         {label}
@@ -213,28 +206,6 @@ export function TextField({
         spellCheck={false}
         dir="auto"
         onChange={(e) => onChange(e.target.value)}
-      />
-    </div>
-  );
-}
-
-interface SwitchProps {
-  readonly label: string;
-  readonly isOn: boolean;
-  readonly onToggle: (isOn: boolean) => void;
-}
-
-export function Switch({ label, isOn, onToggle }: SwitchProps): ReactNode {
-  return (
-    <div className="setting">
-      <span className="grow">{label}</span>
-      <button
-        type="button"
-        role="switch"
-        className="switch"
-        aria-checked={isOn}
-        aria-label={label}
-        onClick={() => onToggle(!isOn)}
       />
     </div>
   );

@@ -1,8 +1,9 @@
 /** The decisions that the admin makes between the dry run and the import. */
 import { type ReactNode, useId, useState } from 'react';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { ActionButton, Section, Switch, TextField } from './components.tsx';
+import { ActionButton, Section, TextField } from './components.tsx';
 import type { ImportJob, ImportReview } from './contract.ts';
 import { isUnclearAccess, Notes } from './import-summary.tsx';
 
@@ -41,10 +42,10 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
   const canFetch = summary?.format === 'slack';
   const option = (name: keyof typeof flags, label: string, note: string): ReactNode => (
     <div>
-      <Switch
+      <SettingSwitch
         label={label}
         isOn={flags[name]}
-        onToggle={(is) => setFlags({ ...flags, [name]: is })}
+        onChange={(is) => setFlags({ ...flags, [name]: is })}
       />
       <p className="note">{note}</p>
     </div>

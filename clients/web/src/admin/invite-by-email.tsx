@@ -1,5 +1,6 @@
 /** Queues sign-up links for typed or pasted addresses. Addresses that the server skipped stay in the field. */
 import { type ReactNode, useId, useState } from 'react';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ErrorMessage } from './components.tsx';
@@ -12,8 +13,7 @@ export function InviteByEmail({ onSent }: { onSent?: () => void }): ReactNode {
   const id = useId();
   const [text, setText] = useState('');
   const [results, setResults] = useState<readonly MailedInvite[]>([]);
-  const [error, setError] = useState<string | undefined>(undefined);
-  const [isBusy, setBusy] = useState(false);
+  const { submit, isBusy, error } = useAction(getErrorText);
   const send = async (): Promise<void> => {
     const request = {
       language: document.documentElement.lang,
@@ -22,29 +22,15 @@ export function InviteByEmail({ onSent }: { onSent?: () => void }): ReactNode {
       ttlMs: TTL_MS,
     };
     setResults([]);
-    setBusy(true);
-    setError(undefined);
-    try {
-      const { invites } = await admin.call('MailInvites', request);
-      setResults(invites);
-      setText(
-        invites.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email])).join('\n'),
-      );
-    } catch (thrown) {
-      setError(getErrorText(thrown));
-    }
-    setBusy(false);
-    onSent?.();
+    const { invites } = await admin.call('MailInvites', request);
+    setResults(invites);
+    setText(
+      invites.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email])).join('\n'),
+    );
   };
   const queued = results.filter(({ trouble }) => trouble === undefined).length;
   return (
-    <form
-      className="admin-fields invite-by-email"
-      onSubmit={(e) => {
-        e.preventDefault();
-        if (!isBusy) void send();
-      }}
-    >
+    <form className="admin-fields invite-by-email" onSubmit={submit(() => send().finally(onSent))}>
       <div className="admin-form">
         <div className="field">
           <label htmlFor={id}>{adminStrings.inviteAddresses}</label>

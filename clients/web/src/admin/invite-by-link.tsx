@@ -1,6 +1,7 @@
 /** Creates a sign-up link. The link then replaces the form, so that a second click cannot create another. */
 import { type ReactNode, useId, useRef, useState } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { parseJoinCode } from '../account/join-link.ts';
 import { ShareLink } from '../account/share-link.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -30,8 +31,7 @@ export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkP
   const [days, setDays] = useState(7);
   const [groupLink, setGroupLink] = useState('');
   const [created, setCreated] = useState<{ link: string; note: string }>();
-  const [error, setError] = useState<string>();
-  const [isBusy, setBusy] = useState(false);
+  const { submit, isBusy, error } = useAction(getErrorText);
   const hasCreated = useRef(false);
   const create = async (): Promise<void> => {
     const path = getLandingPath(groupLink.trim());
@@ -59,18 +59,7 @@ export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkP
       </>
     );
   return (
-    <form
-      className="admin-fields"
-      onSubmit={(e) => {
-        e.preventDefault();
-        if (isBusy) return;
-        setBusy(true);
-        setError(undefined);
-        void create()
-          .catch((thrown: unknown) => setError(getErrorText(thrown)))
-          .finally(() => setBusy(false));
-      }}
-    >
+    <form className="admin-fields" onSubmit={submit(create)}>
       <p className="note">{adminStrings.inviteWhy}</p>
       <div className="admin-form">
         <div className="field">

@@ -1,7 +1,8 @@
 /** The settings page, grouped by topic. Settings that require a restart are read-only and collapsed. */
 import type { ReactNode } from 'react';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useQuery } from './admin-client.ts';
-import { Section, ErrorMessage, Switch } from './components.tsx';
+import { Section, ErrorMessage } from './components.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { EditableSetting, StartupSetting } from './setting-row.tsx';
@@ -25,10 +26,10 @@ export function LiveSettings(): ReactNode {
       <WorkspaceSettings />
       <p className="note">{adminStrings.settingsWhy}</p>
       <SearchField page="settings" name="search" label={adminStrings.findSetting} />
-      <Switch
+      <SettingSwitch
         label={adminStrings.changedOnly}
         isOn={changed !== ''}
-        onToggle={(isOn) =>
+        onChange={(isOn) =>
           replaceRoute(buildLink('settings', '', { search, changed: isOn ? 'only' : '' }))
         }
       />

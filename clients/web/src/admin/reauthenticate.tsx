@@ -8,6 +8,8 @@ import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 import { adminStrings } from './admin-strings.ts';
 
@@ -25,14 +27,16 @@ export function Reauthenticate({
   onClose,
 }: ReauthenticateProps): ReactNode {
   const id = useId();
-  const [problem, setError] = useState('');
+  const { submit, error: problem } = useAction((error) =>
+    describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE'),
+  );
   const [step, setStep] = useState<SecondFactorStep | undefined>(undefined);
   const username = readUsername();
   const policy = useSignupPolicy();
   const provider = policy?.provider;
   const withoutPassword =
     policy && provider === undefined ? adminStrings.confirmElse : adminStrings.confirmSso;
-  const submit = async (form: HTMLFormElement): Promise<void> => {
+  const signIn = async (form: HTMLFormElement): Promise<void> => {
     try {
       if (step === undefined)
         await auth.logIn({ username: username ?? '', password: readField(form, 'proof') });
@@ -46,19 +50,12 @@ export function Reauthenticate({
       const next = wantedStep(error);
       form.reset();
       if (next?.wants === 'second-factor') setStep(next);
-      else setError(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE'));
+      else throw error;
     }
   };
   return (
     <Sheet title={adminStrings.confirmTitle} close={onClose}>
-      <form
-        className="sheet-body"
-        onSubmit={(e) => {
-          e.preventDefault();
-          setError('');
-          void submit(e.currentTarget);
-        }}
-      >
+      <form className="sheet-body" onSubmit={submit(signIn)}>
         <p>{username === undefined ? withoutPassword : adminStrings.confirmWhy}</p>
         {username !== undefined && (
           <>
@@ -75,11 +72,7 @@ export function Reauthenticate({
               />
               {step !== undefined && <p className="note">{strings.orRecoveryCode}</p>}
             </div>
-            {problem !== '' && (
-              <p className="error" role="alert">
-                {problem}
-              </p>
-            )}
+            <ErrorMessage text={problem} />
             <button type="submit" className="button primary">
               {adminStrings.confirm}
             </button>

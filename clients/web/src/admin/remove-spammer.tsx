@@ -1,6 +1,7 @@
 /** Removes a spammer after showing what will be deleted, and reports the progress. */
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage } from './components.tsx';
@@ -16,7 +17,7 @@ export function RemoveSpammer({
 }): ReactNode {
   const admin = useAdmin();
   const [preview, setPreview] = useState<PreviewSpammerRemovalResponse | undefined>(undefined);
-  const [error, setError] = useState<string | undefined>(undefined);
+  const { run, error } = useAction(getErrorText);
   const request = { user: userId };
   if (preview === undefined)
     return (
@@ -27,12 +28,7 @@ export function RemoveSpammer({
       />
     );
   const { groups = [], groupCount = 0, otherCount = 0, uncheckedCount = 0 } = preview;
-  const remove = (): void => {
-    setError(undefined);
-    admin
-      .call('RemoveSpammer', request)
-      .then(onRemoved, (thrown: unknown) => setError(getErrorText(thrown)));
-  };
+  const remove = (): void => run(() => admin.call('RemoveSpammer', request).then(onRemoved));
   return (
     <InlineConfirm
       question={adminStrings.askRemoveSpammer}

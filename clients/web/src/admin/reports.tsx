@@ -4,15 +4,7 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import type { Report, User } from './contract.ts';
 import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
-import {
-  ActionButton,
-  TextField,
-  DetailList,
-  Section,
-  Rows,
-  Switch,
-  ErrorMessage,
-} from './components.tsx';
+import { ActionButton, TextField, DetailList, Section, Rows, ErrorMessage } from './components.tsx';
 import { DisableButton } from './dependents.tsx';
 import { RemoveMember } from './group-member.tsx';
 import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
@@ -20,6 +12,7 @@ import { getDisplayName } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { adminStrings } from './admin-strings.ts';
 import { divideClusters } from '@parley/sdk/markup';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 
 export function Reports(): ReactNode {
   const { id } = useAdminRoute();
@@ -36,10 +29,10 @@ function ReportList(): ReactNode {
   });
   return (
     <>
-      <Switch
+      <SettingSwitch
         label={adminStrings.withClosed}
         isOn={closed !== ''}
-        onToggle={(isOn) => replaceRoute(buildLink('reports', '', { closed: isOn ? 'too' : '' }))}
+        onChange={(isOn) => replaceRoute(buildLink('reports', '', { closed: isOn ? 'too' : '' }))}
       />
       <Rows list={list} empty={adminStrings.noReports}>
         {(report) => (

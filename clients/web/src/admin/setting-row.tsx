@@ -2,9 +2,11 @@
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { ErrorMessage, Switch } from './components.tsx';
+import { ErrorMessage } from './components.tsx';
 import type { Setting } from './contract.ts';
 import { describeSetting, isChanged } from './setting-topics.ts';
 import { formatQuantity, isBaseUnit, parseQuantity } from './setting-units.ts';
@@ -91,7 +93,7 @@ export function EditableSetting({
             question={adminStrings.askRetention(formatValue(setting, unconfirmed.value))}
             follows={adminStrings.askRetentionMore}
             yes={adminStrings.shortenRetention}
-            onConfirm={() => void apply(unconfirmed)}
+            onConfirm={() => apply(unconfirmed)}
             onCancel={() => {
               edit(undefined);
               focusControl();
@@ -112,7 +114,7 @@ interface SettingEditor {
   readonly save: (text: string) => void;
   /** Applies a change, or requests confirmation if the change deletes data. */
   readonly request: (change: Change) => void;
-  readonly apply: (change: Change) => Promise<void>;
+  readonly apply: (change: Change) => void;
   readonly focusControl: () => void;
 }
 
@@ -122,7 +124,7 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
   const form = useRef<HTMLFormElement>(null);
   const [draft, setDraft] = useState<string | undefined>(undefined);
   const [unconfirmed, setUnconfirmed] = useState<Change | undefined>(undefined);
-  const [error, setError] = useState<string | undefined>(undefined);
+  const { run, error, setError } = useAction(getErrorText);
   const { name } = setting;
   const edit = (text: string | undefined): void => {
     setDraft(text);
@@ -132,9 +134,9 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
   // The Save, Reset and confirmation buttons disappear after use.
   const focusControl = (): void =>
     form.current?.querySelector<HTMLElement>('.input, .switch')?.focus();
-  const apply = async ({ value, isReset = false }: Change): Promise<void> => {
+  const apply = ({ value, isReset = false }: Change): void => {
     focusControl();
-    try {
+    run(async () => {
       await operator.call(
         'SetSettings',
         isReset ? { unset: [name] } : { set: [`${name}=${value}`] },
@@ -142,12 +144,10 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
       edit(undefined);
       notify(adminStrings.saved);
       onChange();
-    } catch (cause) {
-      setError(getErrorText(cause));
-    }
+    }, [value, isReset]);
   };
   const request = (change: Change): void =>
-    shortensRetention(setting, change) ? setUnconfirmed(change) : void apply(change);
+    shortensRetention(setting, change) ? setUnconfirmed(change) : apply(change);
   const save = (text: string): void => {
     const parsed = parseValue(setting, text);
     if ('error' in parsed) setError(parsed.error);
@@ -218,11 +218,11 @@ function FeatureSwitches({
   return (
     <div className="admin-features">
       {[...features].map((feature) => (
-        <Switch
+        <SettingSwitch
           key={feature}
           label={adminStrings.features[feature] ?? feature}
           isOn={!disabled.includes(feature)}
-          onToggle={(isOn) =>
+          onChange={(isOn) =>
             onEdit(
               (isOn ? disabled.filter((each) => each !== feature) : [...disabled, feature]).join(),
             )

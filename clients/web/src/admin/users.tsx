@@ -2,6 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { User } from './contract.ts';
 import { NewUser } from './new-user.tsx';
@@ -12,7 +13,6 @@ import {
   OneTimeSecret,
   Section,
   Rows,
-  Switch,
   ErrorMessage,
 } from './components.tsx';
 import { Dependents, DisableButton } from './dependents.tsx';
@@ -47,17 +47,17 @@ function UserList(): ReactNode {
       <Signups onApproved={list.refetch} />
       <NewUser onChange={list.refetch} />
       <SearchField page="people" name="search" label={adminStrings.findPerson} />
-      <Switch
+      <SettingSwitch
         label={adminStrings.onlyDisabled}
         isOn={disabled !== ''}
-        onToggle={(isOn) =>
+        onChange={(isOn) =>
           replaceRoute(buildLink('people', '', { search, disabled: isOn ? 'only' : '' }))
         }
       />
-      <Switch
+      <SettingSwitch
         label={adminStrings.onlyUnclaimed}
         isOn={unclaimed !== ''}
-        onToggle={(isOn) =>
+        onChange={(isOn) =>
           replaceRoute(buildLink('people', '', { search, unclaimed: isOn ? 'only' : '' }))
         }
       />

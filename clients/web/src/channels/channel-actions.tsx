@@ -1,7 +1,7 @@
 /** The part of Details that changes a group's topic, visibility and archive state. */
 import { type Conversation, previewChannel, setDefaultChannel } from '@parley/sdk';
 import { useClient, useInfo, useMe } from '@parley/sdk/react';
-import { type ReactNode, type SubmitEvent, useCallback, useState } from 'react';
+import { type ReactNode, useCallback, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
@@ -12,9 +12,11 @@ import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
 import { TopicField } from './new-channel.tsx';
-import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { canManage, hasRight } from '@parley/react/internal/info/roles.ts';
 import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 interface ChannelProps {
   readonly conversation: Conversation;
@@ -27,7 +29,8 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   const { denied = [] } = useRestrictions(role === 'owner' && !channel);
   const canPublish = useHasFeature()('channels') && !denied.includes('create_channels');
   const [open, setOpen] = useState<'topic' | 'visibility' | 'archive'>();
-  const [problem, setProblem] = useState<string>();
+  const nameTaken = archivedForAll ? strings.channelNameReused : strings.channelNameTaken;
+  const { run, error: problem } = useAction((error) => describeChannelError(error, nameTaken));
   const makePrivate =
     useLayout() === 'workspace' ? strings.makeChannelPrivate : strings.makePrivate;
   const isManager = canManage(info, me);
@@ -36,11 +39,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   const close = (): void => setOpen(undefined);
   const update = (change: Parameters<Conversation['update']>[0]): void => {
     close();
-    setProblem(undefined);
-    const nameTaken = archivedForAll ? strings.channelNameReused : strings.channelNameTaken;
-    conversation
-      .update(change)
-      .catch((error: unknown) => setProblem(describeChannelError(error, nameTaken)));
+    run(() => conversation.update(change), change);
   };
   const visibility = channel ? makePrivate : strings.makePublic;
   if (open === 'visibility')
@@ -80,7 +79,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
           />
         )}
       </div>
-      <Problem text={problem} />
+      <ErrorMessage text={problem} />
       {open === 'topic' && <TopicSheet conversation={conversation} onClose={close} />}
     </>
   );
@@ -92,8 +91,8 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
   const me = useMe();
   const { id, settings } = info;
   const isServerAdmin = me.role === 'admin';
-  const [problem, setProblem] = useState<string>();
-  const { value, reload } = useRequest(
+  const { run, error: problem } = useAction(describeChannelError);
+  const { value, reload } = useLiveRequest(
     useCallback(
       async () => (isServerAdmin ? previewChannel(client, id) : undefined),
       [client, id, isServerAdmin],
@@ -103,10 +102,8 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
     ['membersCanPin', strings.membersCanPin, strings.membersCanPinNote],
     ['membersCanSetTopic', strings.membersCanSetTopic, strings.membersCanSetTopicNote],
   ] as const;
-  const report = (change: Promise<void>): void => {
-    setProblem(undefined);
-    change.catch((error: unknown) => setProblem(describeChannelError(error)));
-  };
+  const update = (change: Parameters<Conversation['update']>[0]): void =>
+    run(() => conversation.update(change), change);
   return (
     <>
       {canManage(info, me) && (
@@ -114,11 +111,7 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
           label={strings.announcementOnly}
           note={strings.announcementOnlyNote}
           isOn={settings.send === 'admins'}
-          onChange={(isOn) =>
-            report(
-              conversation.update({ settings: { ...settings, send: isOn ? 'admins' : 'all' } }),
-            )
-          }
+          onChange={(isOn) => update({ settings: { ...settings, send: isOn ? 'admins' : 'all' } })}
         />
       )}
       {canManage(info, me) &&
@@ -129,7 +122,7 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
             label={label}
             note={note}
             isOn={info[right] === true}
-            onChange={(isOn) => report(conversation.update({ [right]: isOn }))}
+            onChange={(isOn) => update({ [right]: isOn })}
           />
         ))}
       {value && (
@@ -137,11 +130,11 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
           label={strings.defaultChannel}
           note={strings.defaultChannelNote}
           isOn={value.channel.isDefault === true}
-          onChange={(isOn) => report(setDefaultChannel(client, id, isOn).then(reload))}
+          onChange={(isOn) => run(() => setDefaultChannel(client, id, isOn).then(reload))}
         />
       )}
       {isServerAdmin && info.role === 'member' && <p className="note">{strings.managesAsAdmin}</p>}
-      <Problem text={problem} />
+      <ErrorMessage text={problem} />
     </>
   );
 }
@@ -150,32 +143,19 @@ function TopicSheet({
   conversation,
   onClose,
 }: ChannelProps & { readonly onClose: () => void }): ReactNode {
-  const [problem, setProblem] = useState<string>();
-  const save = (e: SubmitEvent<HTMLFormElement>): void => {
-    e.preventDefault();
-    conversation
-      .update({ topic: readField(e.currentTarget, 'topic') })
-      .then(onClose, (error: unknown) => setProblem(describeChannelError(error)));
-  };
+  const { submit, error: problem } = useAction(describeChannelError);
+  const save = submit((form) =>
+    conversation.update({ topic: readField(form, 'topic') }).then(onClose),
+  );
   return (
     <Sheet title={strings.editTopic} close={onClose}>
       <form className="sheet-body" onSubmit={save}>
         <TopicField topic={conversation.info.get().topic} />
-        <Problem text={problem} />
+        <ErrorMessage text={problem} />
         <button type="submit" className="button primary">
           {strings.save}
         </button>
       </form>
     </Sheet>
-  );
-}
-
-function Problem({ text }: { readonly text: string | undefined }): ReactNode {
-  return (
-    text && (
-      <p className="error" role="alert">
-        {text}
-      </p>
-    )
   );
 }

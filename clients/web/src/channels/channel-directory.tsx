@@ -7,8 +7,8 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
-import { RequestStatus, useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
+import { RequestStatus, useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import '../pages/pages.css';
 
 const TYPING_PAUSE_MS = 150;
@@ -73,7 +73,7 @@ function DirectoryPage({ query, includeArchived, pageToken }: PageProps): ReactN
     () => listChannels(client, { query, includeArchived, pageToken }),
     [client, query, includeArchived, pageToken],
   );
-  const request = useRequest(load, query === '' ? 0 : TYPING_PAUSE_MS);
+  const request = useLiveRequest(load, query === '' ? 0 : TYPING_PAUSE_MS);
   const { channels, nextPageToken, partial } = request.value ?? {};
   const [expanded, setExpanded] = useState('');
   return (

@@ -6,7 +6,7 @@ import {
   previewChannel,
 } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
+import { type ReactNode, useCallback, useEffect, useRef } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
@@ -20,14 +20,16 @@ import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { FormattedText } from '@parley/react/internal/timeline/formatted-text.tsx';
 import { Byline, SenderAvatar } from '@parley/react/internal/timeline/sender.tsx';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
-import { RequestStatus, useRequest } from '@parley/react/internal/ui/use-request.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { RequestStatus, useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 const UNAVAILABLE = ['CONVERSATION_UNKNOWN', 'SCOPE_REQUIRED', 'FEATURE_DISABLED', 'BAD_ID'];
 
 export function ChannelPreview({ id }: { readonly id: string }): ReactNode {
   const client = useClient();
   const linked = useLinkedSequence();
-  const request = useRequest(
+  const request = useLiveRequest(
     useCallback(() => previewChannel(client, id, linked), [client, id, linked]),
   );
   const { value, error } = request;
@@ -135,23 +137,15 @@ function PreviewMessage({
 
 function JoinBar({ channel }: { readonly channel: Channel }): ReactNode {
   const client = useClient();
-  const [problem, setProblem] = useState<string>();
+  const { run, error: problem } = useAction(describeChannelError);
   const isServerAdmin = useMe().role === 'admin';
   const archivedNote = isServerAdmin ? strings.joinToUnarchive : strings.archivedChannelNote;
-  const join = (): void => {
-    joinChannel(client, channel.conversationId).catch((error: unknown) =>
-      setProblem(describeChannelError(error)),
-    );
-  };
+  const join = (): void => run(() => joinChannel(client, channel.conversationId));
   return (
     <div className="channel-join">
       {channel.description && <p dir="auto">{channel.description}</p>}
       <p className="muted">{channel.archived ? archivedNote : strings.joinChannelNote}</p>
-      {problem && (
-        <p className="error" role="alert">
-          {problem}
-        </p>
-      )}
+      <ErrorMessage text={problem} />
       {(!channel.archived || isServerAdmin) && (
         <button type="button" className="button primary" onClick={join}>
           {strings.joinChannel}

@@ -1,13 +1,15 @@
 /** The dialog that creates a channel. */
 import { createChannel } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 interface NewChannelProps {
   readonly name: string;
@@ -20,27 +22,16 @@ export function NewChannel(props: NewChannelProps): ReactNode {
   const [announcementOnly, setAnnouncementOnly] = useState(false);
   const [isPrivate, setPrivate] = useState(false);
   const hasGroups = useHasFeature()('groups');
-  const [problem, setProblem] = useState<string>();
-  const [isBusy, setBusy] = useState(false);
-  const create = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const name = readField(e.currentTarget, 'name').replace(/^[#\s]+/, '');
-    const topic = readField(e.currentTarget, 'topic');
-    if (name === '') return setProblem(strings.channelNameMissing);
-    if (isBusy) return;
-    setBusy(true);
-    try {
-      props.onCreated(
-        (await createChannel(client, { name, topic, announcementOnly, isPrivate })).id,
-      );
-    } catch (error) {
-      setProblem(describeChannelError(error));
-      setBusy(false);
-    }
+  const { submit, isBusy, error: problem, setError } = useAction(describeChannelError);
+  const create = async (form: HTMLFormElement): Promise<void> => {
+    const name = readField(form, 'name').replace(/^[#\s]+/, '');
+    const topic = readField(form, 'topic');
+    if (name === '') return setError(strings.channelNameMissing);
+    props.onCreated((await createChannel(client, { name, topic, announcementOnly, isPrivate })).id);
   };
   return (
     <Sheet title={strings.newChannel} close={props.onClose}>
-      <form className="sheet-body" onSubmit={(e) => void create(e)}>
+      <form className="sheet-body" onSubmit={submit(create)}>
         <div className="field">
           <label htmlFor="channel-name">{strings.channelName}</label>
           <input
@@ -54,11 +45,7 @@ export function NewChannel(props: NewChannelProps): ReactNode {
             maxLength={100}
             defaultValue={props.name}
           />
-          {problem && (
-            <p className="error" role="alert">
-              {problem}
-            </p>
-          )}
+          <ErrorMessage text={problem} />
         </div>
         <TopicField />
         {hasGroups && (

@@ -3,7 +3,7 @@ import { type Channel, listChannels } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useCallback } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
+import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 
 const TYPING_PAUSE_MS = 200;
 
@@ -17,7 +17,7 @@ export function useChannelSearch(text: string): readonly Channel[] | undefined {
       query === '' ? undefined : { query, ...(await listChannels(client, { query, pageSize: 5 })) },
     [client, query],
   );
-  const { value, error, isOnline } = useRequest(load, TYPING_PAUSE_MS);
+  const { value, error, isOnline } = useLiveRequest(load, TYPING_PAUSE_MS);
   if (value?.query === query) return value.channels;
   return query !== '' && isOnline && error === undefined ? undefined : [];
 }

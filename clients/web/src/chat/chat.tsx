@@ -57,6 +57,7 @@ import { useBack } from '@parley/react/internal/ui/use-back.ts';
 import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from './use-min-width.ts';
 import { useShellKeys } from './use-shell-keys.ts';
 import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 interface ChatProps {
   readonly client: Client;
@@ -71,7 +72,7 @@ type OpenSheet = 'new' | 'join' | 'settings' | 'share' | 'help' | undefined;
 /** While the admin console is open, the screens are unmounted, and calls and notifications continue. */
 export function Chat(props: ChatProps): ReactNode {
   const isConsole = useIsConsole();
-  const [isSettingUp] = useState(() => localStorage.getItem(SETUP_KEY) !== null);
+  const [isSettingUp] = useState(() => preferences.get(SETUP_KEY) !== null);
   return (
     <ClientProvider value={props.client}>
       <HostContext value={CHAT_HOST}>

@@ -1,6 +1,7 @@
 /** Opens the last conversation, or else the default channel, when a tab starts without a link. */
 import { useClient, useConversations } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useLayoutEffect, useState } from 'react';
+import { preferences, tabPreferences } from '@parley/react/internal/ui/preferences.ts';
 import { openConversation, useRoute } from './route.ts';
 
 export const LAST_CONVERSATION_KEY = 'parley.last-conversation';
@@ -9,11 +10,9 @@ const LANDED_KEY = 'parley.landed';
 
 export function Landing(): ReactNode {
   const selected = useRoute();
-  const [isPending, setPending] = useState(
-    () => !sessionStorage.getItem(LANDED_KEY) && isAtStart(),
-  );
+  const [isPending, setPending] = useState(() => !tabPreferences.get(LANDED_KEY) && isAtStart());
   useEffect(() => {
-    sessionStorage.setItem(LANDED_KEY, 'yes');
+    tabPreferences.set(LANDED_KEY, 'yes');
     // The screen must not change once the user has started to do something.
     const over = new AbortController();
     for (const name of ['pointerdown', 'keydown', 'hashchange'])
@@ -22,7 +21,7 @@ export function Landing(): ReactNode {
   }, []);
   if (isPending && selected !== undefined) setPending(false);
   useEffect(() => {
-    if (selected !== undefined) localStorage.setItem(LAST_CONVERSATION_KEY, selected);
+    if (selected !== undefined) preferences.set(LAST_CONVERSATION_KEY, selected);
   }, [selected]);
   return isPending && <OpenFirst />;
 }
@@ -30,7 +29,7 @@ export function Landing(): ReactNode {
 /** Only a listed conversation opens, because the user may have left the last one, or not have joined the channel yet. */
 function OpenFirst(): null {
   const client = useClient();
-  const [ids, setIds] = useState(() => [localStorage.getItem(LAST_CONVERSATION_KEY) ?? '']);
+  const [ids, setIds] = useState(() => [preferences.get(LAST_CONVERSATION_KEY) ?? '']);
   const [{ rows, freshness }] = useConversations({ filter: 'all', ids }, 1);
   const id = rows[0]?.id;
   const needsDefault = id === undefined && freshness === 'live';

@@ -4,12 +4,14 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';
 import { GroupedCode } from './grouped-code.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { findWaitingDevices } from './waiting-devices.ts';
 
 const POLL_MS = 2_000;
@@ -110,14 +112,10 @@ function ApprovalPrompt({
   onCancel,
 }: ApprovalProps & { name: string }): ReactNode {
   const endToEnd = useEndToEnd();
-  const [problem, setProblem] = useState('');
-  const approve = (): void => {
-    setProblem('');
-    endToEnd.approve(code).then(onLinked, (error: unknown) => {
-      const reason = getReason(error);
-      setProblem(reason === 'BAD_FIELD' ? strings.noWaitingDevice : describeReason(reason));
-    });
-  };
+  const { run, error: problem } = useAction((error) =>
+    getReason(error) === 'BAD_FIELD' ? strings.noWaitingDevice : describeError(error),
+  );
+  const approve = (): void => run(() => endToEnd.approve(code).then(onLinked));
   return (
     <>
       <InlineConfirm
@@ -128,11 +126,7 @@ function ApprovalPrompt({
         onCancel={onCancel}
         onConfirm={approve}
       />
-      {problem !== '' && (
-        <p className="error" role="alert">
-          {problem}
-        </p>
-      )}
+      <ErrorMessage text={problem} />
     </>
   );
 }
@@ -157,7 +151,7 @@ function useDeviceWithCode(code: string): DeviceWithCode {
           device === undefined
             ? { problem: strings.noWaitingDevice }
             : { name: device.name || strings.aDevice },
-        (error: unknown): DeviceWithCode => ({ problem: describeReason(getReason(error)) }),
+        (error: unknown): DeviceWithCode => ({ problem: describeError(error) }),
       );
       if (isOver) return;
       setFound({ ...result, code });

@@ -1,7 +1,8 @@
 /** A form for entering a code. It accepts spaces and lowercase letters, since the encryption module normalizes the value. */
-import { type ReactNode, type SubmitEvent, useId, useRef, useState } from 'react';
+import { type ReactNode, useId, useRef } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface CodeFormProps {
@@ -17,27 +18,13 @@ interface CodeFormProps {
 export function CodeForm(props: CodeFormProps): ReactNode {
   const id = useId();
   const field = useRef<HTMLInputElement>(null);
-  const [isBusy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const form = e.currentTarget;
-    if (isBusy) return;
-    setBusy(true);
-    setProblem('');
-    try {
-      await props.submit(readField(form, 'code'));
-      form.reset();
-    } catch (error) {
-      const reason = getReason(error);
-      setProblem(reason === 'BAD_FIELD' ? props.wrong : describeReason(reason));
-      field.current?.select();
-    } finally {
-      setBusy(false);
-    }
-  };
+  const { submit, isBusy, error } = useAction((thrown) => {
+    field.current?.select();
+    return getReason(thrown) === 'BAD_FIELD' ? props.wrong : describeError(thrown);
+  });
+  const send = submit((form) => props.submit(readField(form, 'code')).then(() => form.reset()));
   return (
-    <form className="field" aria-busy={isBusy} onSubmit={(e) => void submit(e)}>
+    <form className="field" aria-busy={isBusy} onSubmit={send}>
       <label htmlFor={id}>{props.label}</label>
       <div className="field-row code-row">
         <input
@@ -52,15 +39,15 @@ export function CodeForm(props: CodeFormProps): ReactNode {
           autoCorrect="off"
           spellCheck={false}
           autoFocus={props.isFirst === true}
-          aria-invalid={problem !== ''}
+          aria-invalid={error !== undefined}
           aria-describedby={`${id}-note`}
         />
         <button type="submit" className="button primary">
           {props.act}
         </button>
       </div>
-      <p className={problem === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
-        {problem || (isBusy ? strings.oneMoment : props.note)}
+      <p className={error === undefined ? 'note' : 'error'} id={`${id}-note`} role="status">
+        {error ?? (isBusy ? strings.oneMoment : props.note)}
       </p>
     </form>
   );

@@ -3,15 +3,17 @@
  * all of their devices.
  */
 import { useMe } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useEffect, useState } from 'react';
+import { type ReactNode, useEffect, useState } from 'react';
+import { useEffectEvent } from '@parley/react/internal/ui/use-effect-event.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { saveBlob } from '@parley/react/internal/media/save.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { GroupedCode, splitIntoGroups } from './grouped-code.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 export function RecoverySheet({ onClose }: { onClose: () => void }): ReactNode {
   const { phase } = useEncryption();
@@ -35,24 +37,10 @@ export function RecoverySheet({ onClose }: { onClose: () => void }): ReactNode {
 export function NewRecoveryCode(): ReactNode {
   const endToEnd = useEndToEnd();
   const [code, setCode] = useState('');
-  const [problem, setProblem] = useState('');
-  const make = useCallback(() => {
-    setProblem('');
-    endToEnd.newRecoveryCode().then(setCode, (error: unknown) => {
-      setProblem(describeReason(getReason(error)));
-    });
-  }, [endToEnd]);
-  useEffect(make, [make]);
-  if (problem !== '') {
-    return (
-      <p className="error" role="alert">
-        {problem}{' '}
-        <button type="button" className="link-button" onClick={make}>
-          {strings.retry}
-        </button>
-      </p>
-    );
-  }
+  const { run, error } = useAction();
+  const create = useEffectEvent(() => run(() => endToEnd.newRecoveryCode().then(setCode)));
+  useEffect(create, [create, endToEnd]);
+  if (error !== undefined) return <ErrorMessage text={error} onRetry={create} />;
   return (
     <div className="section" aria-busy={code === ''}>
       <p>{strings.recoveryOnce}</p>

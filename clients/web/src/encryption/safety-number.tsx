@@ -1,14 +1,15 @@
 /** The safety number that two users compare to rule out a man-in-the-middle attack. */
-import type { SafetyNumber as Known } from '@parley/sdk';
-import { type ReactNode, useCallback, useEffect, useState } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useRoute } from '../chat/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { GroupedCode } from './grouped-code.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 export interface SafetySheetProps {
   readonly userId: string;
@@ -37,25 +38,16 @@ export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
   // A user's key in a group can differ from their key in a DM, so show the safety number for the open conversation.
   const conversationId = useRoute();
   const name = useName(userId) || strings.someone;
-  const [known, setKnown] = useState<Known | undefined>(undefined);
-  const [problem, setProblem] = useState('');
-  const load = useCallback(async () => {
-    try {
-      setKnown(await endToEnd.safetyNumber(userId, conversationId));
-      setProblem('');
-    } catch (error) {
-      setProblem(describeReason(getReason(error)));
-    }
-  }, [endToEnd, userId, conversationId]);
-  useEffect(() => {
-    // A locked device cannot compute its own half of the safety number.
-    if (phase === 'ready') void load();
-  }, [load, phase, asOf]);
-  const mark = (isVerified: boolean): void => {
-    endToEnd.setVerified(userId, isVerified, conversationId).then(load, (error: unknown) => {
-      setProblem(describeReason(getReason(error)));
-    });
-  };
+  const load = useCallback(
+    () => endToEnd.safetyNumber(userId, conversationId),
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- a new row can change the keys
+    [endToEnd, userId, conversationId, asOf],
+  );
+  // A locked device cannot compute its own half of the safety number.
+  const { value: known, errorText, reload } = useRequest(phase === 'ready' ? load : undefined);
+  const { run, error } = useAction();
+  const mark = (isVerified: boolean): void =>
+    run(() => endToEnd.setVerified(userId, isVerified, conversationId).then(reload));
   return (
     <>
       {known !== undefined && (
@@ -79,14 +71,8 @@ export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
           )}
         </>
       )}
-      {problem !== '' && (
-        <p className="error" role="alert">
-          {problem}{' '}
-          <button type="button" className="link-button" onClick={() => void load()}>
-            {strings.retry}
-          </button>
-        </p>
-      )}
+      <ErrorMessage text={errorText} onRetry={reload} />
+      <ErrorMessage text={error} />
     </>
   );
 }

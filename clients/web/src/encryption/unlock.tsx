@@ -6,12 +6,14 @@ import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';
 import { GroupedCode } from './grouped-code.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { useHasOtherLinkedDevice } from './use-linked-device.ts';
 
 export interface UnlockSheetProps {
@@ -114,7 +116,7 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
       setCode(link.code);
       await link.linked;
     };
-    show().catch((error: unknown) => setProblem(describeReason(getReason(error))));
+    show().catch((error: unknown) => setProblem(describeError(error)));
   }, [endToEnd, scanned]);
   useEffect(requestCode, [requestCode]);
   return (
@@ -133,12 +135,7 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
           {strings.waitingForDevice}
         </p>
       ) : (
-        <p className="error" role="alert">
-          {problem}{' '}
-          <button type="button" className="link-button" onClick={requestCode}>
-            {strings.retry}
-          </button>
-        </p>
+        <ErrorMessage text={problem} onRetry={requestCode} />
       )}
     </section>
   );
@@ -146,11 +143,7 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
 
 function ResetKeys({ onCancel }: { onCancel: () => void }): ReactNode {
   const endToEnd = useEndToEnd();
-  const [status, setStatus] = useState('');
-  const begin = (): void => {
-    setStatus(strings.oneMoment);
-    endToEnd.beginAnew().catch((error: unknown) => setStatus(describeReason(getReason(error))));
-  };
+  const { run, isBusy, error } = useAction();
   return (
     <>
       <InlineConfirm
@@ -158,10 +151,10 @@ function ResetKeys({ onCancel }: { onCancel: () => void }): ReactNode {
         follows={strings.askBeginAnewMore}
         yes={strings.beginAnew}
         onCancel={onCancel}
-        onConfirm={begin}
+        onConfirm={() => run(() => endToEnd.beginAnew())}
       />
       <p className="note" role="status">
-        {status}
+        {isBusy ? strings.oneMoment : error}
       </p>
     </>
   );

@@ -1,7 +1,6 @@
 /** Rotates the keys automatically after a device is signed out, and reports the outcome. */
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useRef, useState } from 'react';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { rotateKeys, type RemovedDevices } from './key-rotation.ts';
 import {
@@ -10,6 +9,7 @@ import {
   useHasEncryptedChats,
 } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 
 type RotationState =
   | { readonly is: 'going' | 'owed' }
@@ -44,7 +44,7 @@ export function useKeyRotation(): [
     setState({ is: 'going' });
     rotateKeys(endToEnd, userId, removed).then(
       () => setState({ is: 'done', endedCode: hasRecovery }),
-      (error: unknown) => setState({ is: 'failed', why: describeReason(getReason(error)) }),
+      (error: unknown) => setState({ is: 'failed', why: describeError(error) }),
     );
   };
   // Do not report the rotation to a user who has never used encryption.

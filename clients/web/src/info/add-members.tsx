@@ -23,7 +23,8 @@ export function AddMembers(props: AddMembersProps): ReactNode {
   const add = (): void => {
     if (missing !== undefined) return;
     props.onClose();
-    void props.runAction(() => props.conversation.members.add(picked.map((user) => user.userId)));
+    const ids = picked.map((user) => user.userId);
+    props.runAction(() => props.conversation.members.add(ids), ids);
   };
   return (
     <Sheet

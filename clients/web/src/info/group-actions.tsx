@@ -6,7 +6,6 @@ import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
@@ -14,6 +13,7 @@ import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';
 import { canAddMembers, canManage } from '@parley/react/internal/info/roles.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 
 interface GroupProps {
   readonly conversation: Conversation;
@@ -94,9 +94,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   }
   const leave = (): void => {
     setConfirming(false);
-    conversation.members
-      .leave()
-      .catch((error: unknown) => notify(describeReason(getReason(error))));
+    conversation.members.leave().catch((error: unknown) => notify(describeError(error)));
   };
   return (
     <InlineConfirm

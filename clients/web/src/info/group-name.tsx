@@ -1,12 +1,14 @@
 /** Renames a group inline. */
 import type { Conversation } from '@parley/sdk';
 import { useMe, useStore } from '@parley/sdk/react';
-import { type SubmitEvent, type ReactNode, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 import { canManage } from '@parley/react/internal/info/roles.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 const NAME_MAX = 100;
 
@@ -14,7 +16,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
   const labels = useGroupLabels(conversation);
   const info = useStore(conversation.info);
   const [isEditing, setEditing] = useState(false);
-  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const { submit, error: problem } = useAction(describeChannelError);
   const me = useMe();
   if (!canManage(info, me) || !info.onServer) return null;
   if (!isEditing) {
@@ -24,18 +26,13 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
       </button>
     );
   }
-  const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const name = readField(e.currentTarget, 'name').trim();
-    try {
-      if (name !== '' && name !== info.name) await conversation.update({ name });
-      setEditing(false);
-    } catch (error) {
-      setProblem(describeChannelError(error));
-    }
+  const save = async (form: HTMLFormElement): Promise<void> => {
+    const name = readField(form, 'name').trim();
+    if (name !== '' && name !== info.name) await conversation.update({ name });
+    setEditing(false);
   };
   return (
-    <form className="section" onSubmit={(e) => void save(e)}>
+    <form className="section" onSubmit={submit(save)}>
       <input
         className="input"
         name="name"
@@ -50,11 +47,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
           setEditing(false);
         }}
       />
-      {problem !== undefined && (
-        <p className="error" role="alert">
-          {problem}
-        </p>
-      )}
+      <ErrorMessage text={problem} />
       <button type="submit" className="button primary">
         {strings.save}
       </button>

@@ -4,11 +4,12 @@
  */
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
-import { type SubmitEvent, type ReactNode, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 
@@ -22,34 +23,24 @@ const DESCRIPTION_MAX = 500;
 export function GroupSettings({ conversation, onClose }: GroupSettingsProps): ReactNode {
   const { description, settings, role, encrypted, channel } = useInfo(conversation);
   const labels = useGroupLabels(conversation);
-  const [note, setNote] = useState<{ text: string; isError: boolean } | undefined>(undefined);
-  const act = async (run: () => Promise<void>, successText = ''): Promise<void> => {
-    try {
-      await run();
-      setNote({ text: successText, isError: false });
-    } catch (error) {
-      setNote({ text: describeReason(getReason(error)), isError: true });
-    }
-  };
+  const [note, setNote] = useState('');
   // Show the user's choice optimistically, and revert it if the server rejects it.
   const [chosen, setChosen] = useState<ConversationSettings>({});
   const shown = { ...settings, ...chosen };
+  const { run, submit, error } = useAction((thrown) => {
+    setChosen({});
+    return describeError(thrown);
+  });
   const choose = (change: ConversationSettings): void => {
     setChosen({ ...chosen, ...change });
-    void act(async () => {
-      try {
-        await conversation.update({ settings: { ...shown, ...change } });
-      } catch (error) {
-        setChosen({});
-        throw error;
-      }
-    });
+    setNote('');
+    run(() => conversation.update({ settings: { ...shown, ...change } }), change);
   };
-  const save = (e: SubmitEvent<HTMLFormElement>): void => {
-    e.preventDefault();
-    const text = readField(e.currentTarget, 'description').trim();
-    void act(() => conversation.update({ description: text }), strings.saved);
-  };
+  const save = submit(async (form) => {
+    setNote('');
+    await conversation.update({ description: readField(form, 'description').trim() });
+    setNote(strings.saved);
+  });
   return (
     <Sheet title={labels.settings} close={onClose}>
       <div className="sheet-body">
@@ -70,11 +61,8 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
             {strings.save}
           </button>
         </form>
-        <p
-          className={note?.isError === true ? 'error' : 'note'}
-          role={note?.isError === true ? 'alert' : 'status'}
-        >
-          {note?.text}
+        <p className={error ? 'error' : 'note'} role={error ? 'alert' : 'status'}>
+          {error ?? note}
         </p>
         <GroupPermissions
           settings={shown}
@@ -83,7 +71,10 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
           isChannel={channel}
         />
         {role === 'owner' && !channel && (
-          <CloseGroup label={labels.close} onClose={() => void act(() => conversation.close())} />
+          <CloseGroup
+            label={labels.close}
+            onClose={() => run(() => conversation.close(), 'close')}
+          />
         )}
       </div>
     </Sheet>

@@ -1,7 +1,7 @@
 /** Creates, shares and revokes group invite links. */
 import type { Conversation, Invitation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
-import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
+import { type ReactNode, useCallback, useState } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
@@ -9,10 +9,13 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { canManage } from '@parley/react/internal/info/roles.ts';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface InviteSheetProps {
@@ -38,45 +41,32 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
     hasFeature('guests') && !info.encrypted && (!info.channel || canManage(info, me));
   const [wantsGuests, setWantsGuests] = useState(false);
   const accountsOnly = !(canAllowGuests && wantsGuests);
-  const [links, setLinks] = useState<readonly Invitation[] | undefined>(undefined);
-  const [problem, setProblem] = useState<string | undefined>(undefined);
-  const act = useCallback(async (run: () => Promise<void>): Promise<void> => {
-    setProblem(undefined);
-    try {
-      await run();
-    } catch (error) {
-      setProblem(describeReason(getReason(error)));
-    }
-  }, []);
-  useEffect(() => {
-    void act(async () => setLinks(await conversation.invites.list()));
-  }, [conversation, act]);
-  const make = (e: SubmitEvent<HTMLFormElement>): void => {
-    e.preventDefault();
-    const usesMax = USES[readField(e.currentTarget, 'uses') as UsesOption];
-    const lastsMs = TIMES_MS[readField(e.currentTarget, 'time') as ExpiryOption];
-    void act(async () => {
-      const limits = {
-        ...(usesMax === 0 ? {} : { usesMax }),
-        ...(lastsMs === 0 ? {} : { expires: new Date(Date.now() + lastsMs) }),
-      };
-      const made = await conversation.invites
-        .create({ ...limits, accountsOnly })
-        .catch((error: unknown) => {
-          if (!accountsOnly || !BEFORE_UPGRADE.has(getReason(error))) throw error;
-          // If another rule keeps guests out, an ordinary link is enough.
-          return canAllowGuests ? undefined : conversation.invites.create(limits);
-        });
-      if (made === undefined) return setProblem(strings.linkNeedsUpgrade);
-      setLinks((now = []) => [made, ...now]);
-      copy(made.link);
-    });
-  };
+  const request = useRequest(useCallback(() => conversation.invites.list(), [conversation]));
+  const { value: links, update: setLinks } = request;
+  const { run, submit, setError, error: problem = request.errorText } = useAction();
+  const make = submit(async (form) => {
+    const usesMax = USES[readField(form, 'uses') as UsesOption];
+    const lastsMs = TIMES_MS[readField(form, 'time') as ExpiryOption];
+    const limits = {
+      ...(usesMax === 0 ? {} : { usesMax }),
+      ...(lastsMs === 0 ? {} : { expires: new Date(Date.now() + lastsMs) }),
+    };
+    const made = await conversation.invites
+      .create({ ...limits, accountsOnly })
+      .catch((error: unknown) => {
+        if (!accountsOnly || !BEFORE_UPGRADE.has(getReason(error))) throw error;
+        // If another rule keeps guests out, an ordinary link is enough.
+        return canAllowGuests ? undefined : conversation.invites.create(limits);
+      });
+    if (made === undefined) return setError(strings.linkNeedsUpgrade);
+    setLinks((now = []) => [made, ...now]);
+    copy(made.link);
+  });
   const end = ({ inviteId }: Invitation): void =>
-    void act(async () => {
+    run(async () => {
       await conversation.invites.revoke(inviteId);
       setLinks((now = []) => now.filter((each) => each.inviteId !== inviteId));
-    });
+    }, inviteId);
   return (
     <Sheet title={strings.inviteByLink} close={onClose}>
       <div className="sheet-body" aria-busy={links === undefined && problem === undefined}>
@@ -101,11 +91,7 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
           </button>
           {accountsOnly && <SignupNote />}
         </form>
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
         {links !== undefined && links.length > 0 && (
           <section className="section" aria-label={strings.links}>
             <h3>{strings.links}</h3>

@@ -8,7 +8,8 @@ import { useInvitation } from '../account/use-invitation.ts';
 import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 
 export interface JoinSheetProps {
@@ -24,22 +25,19 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   const client = useClient();
   const isChannel = useLayout() === 'workspace';
   const [invitation, setInvitation] = useState(code);
-  const [rejection, setRejection] = useState<string | undefined>(undefined);
+  const { run, error: rejection, setError: setRejection } = useAction();
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
   const problem = rejection ?? found.error;
   useOpenIfMember(code, (group) => {
     close();
     onOpen(group);
   });
-  const join = async (): Promise<void> => {
-    try {
+  const join = (): void =>
+    run(async () => {
       const conversation = await client.join(invitation);
       close();
       onOpen(conversation.id);
-    } catch (error) {
-      setRejection(describeReason(getReason(error)));
-    }
-  };
+    });
   usePendingJoin(code, join);
   return (
     <Sheet
@@ -53,7 +51,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
           key={preview === undefined ? 'not yet' : 'ready'}
           autoFocus={preview !== undefined && code !== ''}
           disabled={preview === undefined}
-          onClick={() => void join()}
+          onClick={join}
         >
           {strings.join}
         </button>
@@ -84,20 +82,16 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
         {preview !== undefined && (
           <GroupPreview code={invitation} preview={preview} isChannel={isChannel} />
         )}
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
       </div>
     </Sheet>
   );
 }
 
 /** A user who signed in on the group's invite page has already agreed to join. */
-function usePendingJoin(code: string, join: () => Promise<void>): void {
+function usePendingJoin(code: string, join: () => void): void {
   useEffect(() => {
-    if (takePendingJoin() === code) void join();
+    if (takePendingJoin() === code) join();
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `join` changes on every render
   }, [code]);
 }

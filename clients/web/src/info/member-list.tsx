@@ -22,6 +22,8 @@ import { AddMembers } from './add-members.tsx';
 import { type ActionRunner, MemberMenu } from './member-menu.tsx';
 import { canAddMembers, getActingRole } from '@parley/react/internal/info/roles.ts';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { type ListedMember, useMemberSearch } from './use-member-search.ts';
 
 /** A longer list would bury the settings below it. */
@@ -32,7 +34,9 @@ export function MemberList({ conversation }: { readonly conversation: Conversati
   const [query, setQuery] = useState('');
   const members = useMemberSearch(conversation, query.trim());
   const { phase } = useEncryption();
-  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const { run, error: problem } = useAction((error) =>
+    getReason(error) === 'BLOCKED' ? strings.bannedOrBlocked : describeLimitOrReason(error),
+  );
   const me = useMe();
   const [isAdding, setAdding] = useState(false);
   const [showsAll, setShowsAll] = useState(false);
@@ -43,16 +47,7 @@ export function MemberList({ conversation }: { readonly conversation: Conversati
       ? strings.cannotLookUp
       : shown.length === 0 &&
         (members.status === 'loading' ? strings.loading : query && strings.noMemberMatches);
-  const act: ActionRunner = async (run) => {
-    setProblem(undefined);
-    try {
-      await run();
-      members.reload();
-    } catch (error) {
-      const reason = getReason(error);
-      setProblem(reason === 'BLOCKED' ? strings.bannedOrBlocked : describeLimitOrReason(error));
-    }
-  };
+  const act: ActionRunner = (work, key) => run(() => work().then(members.reload), key);
   return (
     <>
       <section className="section" aria-labelledby="members-title">
@@ -65,11 +60,7 @@ export function MemberList({ conversation }: { readonly conversation: Conversati
             </button>
           )}
         </div>
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
         {(info.memberCount > MEMBERS_SHOWN || query !== '') && (
           <MemberSearch query={query} onChange={setQuery} />
         )}

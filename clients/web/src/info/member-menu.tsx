@@ -9,7 +9,7 @@ import { useGroupLabels } from './use-group-labels.ts';
 import { type RoleChoices, getRoleChoices } from '@parley/react/internal/info/roles.ts';
 
 /** Runs a member action and shows the reason if it fails. */
-export type ActionRunner = (run: () => Promise<void>) => Promise<void>;
+export type ActionRunner = (work: () => Promise<void>, key: unknown) => void;
 
 interface MemberMenuProps {
   readonly conversation: Conversation;
@@ -38,7 +38,7 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
   };
   const run = (act: () => Promise<void>): void => {
     setConfirming(undefined);
-    void props.runAction(act);
+    props.runAction(act, [props.userId, confirming]);
   };
   const requestConfirmation = (what: typeof confirming) => (): void => {
     close();
@@ -71,7 +71,7 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
           removeLabel={labels.remove}
           onSetRole={(role) => {
             close();
-            void props.runAction(() => members.setRole(props.userId, role));
+            props.runAction(() => members.setRole(props.userId, role), [props.userId, role]);
           }}
           onRemove={requestConfirmation('remove')}
           onTransfer={props.myRole === 'owner' ? requestConfirmation('hand-over') : undefined}

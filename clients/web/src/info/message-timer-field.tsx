@@ -8,6 +8,8 @@ import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '@parley/react/internal/text/message-timer.ts';
 import { canSetTimer, getActingRole } from '@parley/react/internal/info/roles.ts';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 const CHOICES_MS = [0, 300_000, 3_600_000, 86_400_000, 604_800_000, 2_419_200_000];
 
@@ -16,17 +18,14 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
   const info = useStore(conversation.info);
   const me = useMe();
   const isReadOnly = useIsReadOnly();
-  const [savingMs, setSavingMs] = useState<number>();
-  const [error, setError] = useState('');
+  const [chosenMs, setChosenMs] = useState<number>();
+  const { run, isBusy, error } = useAction(describeLimitOrReason);
+  const savingMs = isBusy ? chosenMs : undefined;
   const isOffered = useHasFeature()('expiry');
   if (!isOffered && info.messageTimerMs === 0) return null;
   const save = (messageTimerMs: number): void => {
-    setError('');
-    setSavingMs(messageTimerMs);
-    void conversation
-      .update({ messageTimerMs })
-      .catch((thrown: unknown) => setError(describeLimitOrReason(thrown)))
-      .finally(() => setSavingMs(undefined));
+    setChosenMs(messageTimerMs);
+    run(() => conversation.update({ messageTimerMs }), messageTimerMs);
   };
   const choices = [...new Set([...CHOICES_MS, info.messageTimerMs])].sort((a, b) => a - b);
   return (
@@ -53,11 +52,7 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
           getActingRole(info, me) === 'member' &&
           strings.timer.adminsOnly}
       </p>
-      {error && (
-        <p className="error" role="alert">
-          {error}
-        </p>
-      )}
+      <ErrorMessage text={error} />
     </div>
   );
 }

@@ -15,6 +15,8 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { strings } from '../i18n/strings.ts';
 import { UserPicker } from './user-picker.tsx';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 export interface NewConversationProps {
   readonly close: () => void;
@@ -50,7 +52,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
   const start = (): void => {
     if (missing !== undefined) return nameField.current?.focus();
     const members = picked.map((user) => user.userId);
-    if (isGroupDm) return isOpening ? undefined : void openGroupDm(members, encrypted);
+    if (isGroupDm) return openGroupDm(members, encrypted);
     const maker = (encrypted ? client.encrypted : undefined) ?? client;
     const made =
       isGroup || only === undefined
@@ -94,11 +96,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
           </div>
         )}
         {field}
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
         {picked.length === 0 && <InvitePeople isAdmin={client.me.get().role === 'admin'} />}
         {picked.length === 0 && offers('invites') && (
           <button type="button" className="link-button" onClick={props.join}>
@@ -114,8 +112,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
 function useGroupDm({ close, onOpen }: NewConversationProps) {
   const client = useClient();
   const endToEnd = useContext(EncryptionContext);
-  const [isOpening, setOpening] = useState(false);
-  const [problem, setProblem] = useState<string>();
+  const { run, isBusy: isOpening, error: problem } = useAction(describeLimitOrReason);
   const isShown = useRef(false);
   useEffect(() => {
     isShown.current = true;
@@ -123,20 +120,14 @@ function useGroupDm({ close, onOpen }: NewConversationProps) {
       isShown.current = false;
     };
   }, []);
-  const openGroupDm = async (users: readonly string[], encrypted: boolean): Promise<void> => {
-    setOpening(true);
-    setProblem(undefined);
-    try {
+  const openGroupDm = (users: readonly string[], encrypted: boolean): void =>
+    run(async () => {
       const { id } = await client.openGroupDm(users);
       if (encrypted) await endToEnd?.enable(id);
       if (!isShown.current) return;
       close();
       onOpen(id);
-    } catch (error) {
-      setProblem(describeLimitOrReason(error));
-      setOpening(false);
-    }
-  };
+    });
   return { isOpening, problem, openGroupDm };
 }
 

@@ -6,7 +6,7 @@ import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -16,9 +16,9 @@ export function RetentionField({ conversation }: { conversation: Conversation })
   const info = useStore(conversation.info);
   const isOffered = useHasFeature()('keeping');
   // The new value is shown optimistically and reverted if the server rejects it.
-  const [chosen, setChosen] = useState<number | undefined>(undefined);
-  const [problem, setProblem] = useState('');
-  const keepMs = chosen ?? info.keepMs;
+  const [chosen, setChosen] = useState(0);
+  const { run, isBusy, error: problem = '' } = useAction();
+  const keepMs = isBusy ? chosen : info.keepMs;
   const isOwners = info.kind === 'group' && info.role === 'owner' && !info.keptByOperator;
   if (!(isOwners && isOffered && info.onServer && !info.closed))
     return info.keepMs === 0 ? null : (
@@ -27,15 +27,8 @@ export function RetentionField({ conversation }: { conversation: Conversation })
       </p>
     );
   const choose = (ms: number): void => {
-    setProblem('');
     setChosen(ms);
-    conversation.update({ keepMs: ms }).then(
-      () => setChosen(undefined),
-      (error: unknown) => {
-        setChosen(undefined);
-        setProblem(describeReason(getReason(error)));
-      },
-    );
+    run(() => conversation.update({ keepMs: ms }), ms);
   };
   return (
     <div className="field">

@@ -7,10 +7,11 @@ import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { ReportSheet } from '@parley/react/internal/info/report-sheet.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 
 export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {
   const { people: users } = useClient();
@@ -18,11 +19,10 @@ export function UserActions({ userId, name }: { userId: string; name: string }):
   const notify = useToast();
   const isReadOnly = useIsReadOnly();
   const [dialog, setDialog] = useState<'block' | 'report' | undefined>(undefined);
+  const { run } = useAction((error) => notify(describeError(error)));
   const set = (next: 'friend' | 'blocked' | 'none'): void => {
     setDialog(undefined);
-    users
-      .setContact(userId, next)
-      .catch((error: unknown) => notify(describeReason(getReason(error))));
+    run(() => users.setContact(userId, next), [userId, next]);
   };
   if (dialog === 'block') {
     return (

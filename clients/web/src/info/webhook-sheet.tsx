@@ -1,13 +1,15 @@
 /** Creates, takes over and revokes the webhook URLs that other programs use to post to a group. There is only one chance to copy each URL. */
 import type { Conversation, Webhook } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
-import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
+import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface WebhookSheetProps {
@@ -20,36 +22,22 @@ const NAME_MAX = 100;
 export function WebhookSheet({ conversation, onClose }: WebhookSheetProps): ReactNode {
   const client = useClient();
   const copy = useCopy();
-  const [hooks, setHooks] = useState<readonly Webhook[] | undefined>(undefined);
-  const [problem, setProblem] = useState<string | undefined>(undefined);
-  const act = useCallback(async (run: () => Promise<void>): Promise<void> => {
-    setProblem(undefined);
-    try {
-      await run();
-    } catch (error) {
-      setProblem(describeReason(getReason(error)));
-    }
-  }, []);
-  useEffect(() => {
-    void act(async () => setHooks(await conversation.bots.webhooks()));
-  }, [conversation, act]);
-  const make = (e: SubmitEvent<HTMLFormElement>): void => {
-    e.preventDefault();
-    const form = e.currentTarget;
-    void act(async () => {
-      const made = await conversation.bots.createWebhook(readField(form, 'name').trim());
-      setHooks((now = []) => [made, ...now]);
-      copy(made.url ?? '');
-      form.reset();
-    });
-  };
+  const request = useRequest(useCallback(() => conversation.bots.webhooks(), [conversation]));
+  const { value: hooks, update: setHooks } = request;
+  const { run, submit, error: problem = request.errorText } = useAction();
+  const make = submit(async (form) => {
+    const made = await conversation.bots.createWebhook(readField(form, 'name').trim());
+    setHooks((now = []) => [made, ...now]);
+    copy(made.url ?? '');
+    form.reset();
+  });
   const end = ({ hookId }: Webhook): void =>
-    void act(async () => {
+    run(async () => {
       await conversation.bots.revokeWebhook(hookId);
       setHooks((now = []) => now.filter((each) => each.hookId !== hookId));
-    });
+    }, ['revoke', hookId]);
   const takeOver = ({ hookId }: Webhook): void =>
-    void act(async () => {
+    run(async () => {
       await client.call('Bots.TakeOverHook', {
         conversationId: conversation.info.get().id,
         hookId,
@@ -59,7 +47,7 @@ export function WebhookSheet({ conversation, onClose }: WebhookSheetProps): Reac
       setHooks((now = []) =>
         current.map((hook) => now.find((old) => old.url && old.hookId === hook.hookId) ?? hook),
       );
-    });
+    }, ['take over', hookId]);
   return (
     <Sheet title={strings.webhooks} close={onClose}>
       <div className="sheet-body" aria-busy={hooks === undefined && problem === undefined}>
@@ -81,11 +69,7 @@ export function WebhookSheet({ conversation, onClose }: WebhookSheetProps): Reac
             {strings.makeWebhook}
           </button>
         </form>
-        {problem !== undefined && (
-          <p className="error" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorMessage text={problem} />
         {hooks !== undefined && hooks.length > 0 && (
           <ul className="card-list" aria-label={strings.webhooks}>
             {hooks.map((hook) => (

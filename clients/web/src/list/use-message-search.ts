@@ -2,8 +2,8 @@
 import { type Found, type FoundStore, listChannels } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
-import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';
 import { useConversationSearch, useUserSearch } from './user-search.ts';
@@ -86,7 +86,7 @@ function useNamedConversation(name = ''): ResolvedName {
     );
     return { query, channels: page?.channels ?? [] };
   }, [client, query]);
-  const { value, isOnline } = useRequest(load);
+  const { value, isOnline } = useLiveRequest(load);
   if (name === '') return {};
   const listed = value?.query === query ? value.channels : undefined;
   if (query !== '' && isOnline && listed === undefined) return { status: strings.looking };

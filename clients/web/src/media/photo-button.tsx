@@ -4,6 +4,7 @@ import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts
 import { strings } from '../i18n/strings.ts';
 import { CropSheet } from './crop-sheet.tsx';
 import { useFiles } from '@parley/react/internal/media/files.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 
 interface PhotoButtonProps {
   readonly hasPicture: boolean;
@@ -15,20 +16,13 @@ interface PhotoButtonProps {
 export function PhotoButton({ hasPicture, onChange, note: hint }: PhotoButtonProps): ReactNode {
   const files = useFiles();
   const input = useRef<HTMLInputElement>(null);
-  const [note, setNote] = useState<string | undefined>(undefined);
-  const act = (work: Promise<void>): void => {
-    setNote(strings.savingPicture);
-    work.then(
-      () => setNote(undefined),
-      (error: unknown) => setNote(describeLimitOrReason(error)),
-    );
-  };
+  const { run, isBusy, error, setError } = useAction(describeLimitOrReason);
   const [photo, setPhoto] = useState<ImageBitmap>();
-  const reject = (): void => setNote(strings.crop.unreadable);
+  const reject = (): void => setError(strings.crop.unreadable);
   const save = (blob: Blob | null): void => {
     setPhoto(undefined);
     if (blob === null) reject();
-    else act(files.upload({ blob }).then(({ mediaId }) => onChange(mediaId)));
+    else run(() => files.upload({ blob }).then(({ mediaId }) => onChange(mediaId)), blob.size);
   };
   return (
     <>
@@ -49,11 +43,11 @@ export function PhotoButton({ hasPicture, onChange, note: hint }: PhotoButtonPro
           {strings.choosePicture}
         </button>
         {hasPicture && (
-          <button type="button" className="link-button" onClick={() => act(onChange(''))}>
+          <button type="button" className="link-button" onClick={() => run(() => onChange(''))}>
             {strings.removePicture}
           </button>
         )}
-        <span role="status">{note}</span>
+        <span role="status">{error ?? (isBusy && strings.savingPicture)}</span>
         {hint !== undefined && <span className="note">{hint}</span>}
       </p>
       {photo && <CropSheet photo={photo} onSave={save} close={() => setPhoto(undefined)} />}

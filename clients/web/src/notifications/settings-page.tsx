@@ -4,10 +4,12 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import { DeviceSetup } from '../status/device-setup.tsx';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
-import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useNotifications } from './current.ts';
 import './settings-page.css';
 import { QuietHours } from './quiet-hours.tsx';
@@ -23,20 +25,19 @@ const SNOOZE_HOURS = [1, 2, 8, 24];
 const KEYWORDS_MAX = 50;
 const KEYWORD_LENGTH_MAX = 50;
 
+/** The two clicks of a double-click compute slightly different times. */
+function toKey(change: Partial<NotificationSettings>): unknown {
+  return change.snoozeUntilMs ? 'snooze' : change;
+}
+
 function useSettings() {
   const store = useNotifications()?.settings;
   const settings = useStore(store);
   const isLive = useStore(useClient().connection).phase === 'live';
-  const [errorText, setErrorText] = useState('');
-  const save: SectionProps['save'] = (change) => {
-    setErrorText('');
-    store?.update(change).catch((error: unknown) => setErrorText(describeReason(getReason(error))));
-  };
-  const problem = errorText !== '' && (
-    <p className="error" role="alert">
-      {errorText}
-    </p>
-  );
+  const { run, error } = useAction();
+  const save: SectionProps['save'] = (change) =>
+    run(async () => store?.update(change), toKey(change));
+  const problem = <ErrorMessage text={error} />;
   return { store, settings, isLive, problem, save };
 }
 
@@ -61,7 +62,7 @@ export function NotificationsPage(): ReactNode {
   }, [store]);
   return (
     <>
-      <Switch
+      <SettingSwitch
         label={strings.deviceNotifications}
         note={strings.deviceNotificationsNote}
         isOn={state === 'on'}
@@ -101,7 +102,7 @@ export function NotificationsPage(): ReactNode {
             </p>
           </div>
           {settings.emailStatus && (
-            <Switch
+            <SettingSwitch
               label={strings.emailNotifications}
               note={strings.emailNotificationNotes[settings.emailStatus]}
               isOn={settings.emailStatus === 'ready' && !settings.emailOff}
@@ -231,33 +232,5 @@ function Keywords({ settings: { keywords }, save }: SectionProps): ReactNode {
         ))}
       </div>
     </form>
-  );
-}
-
-interface SwitchProps {
-  readonly label: string;
-  readonly note: string;
-  readonly isOn: boolean;
-  readonly isDisabled?: boolean;
-  readonly onChange: (isOn: boolean) => void;
-}
-
-function Switch({ label, note, isOn, isDisabled, onChange }: SwitchProps): ReactNode {
-  return (
-    <div className="setting">
-      <span className="grow">
-        {label}
-        <span className="note">{note}</span>
-      </span>
-      <button
-        type="button"
-        role="switch"
-        className="switch"
-        aria-checked={isOn}
-        aria-label={label}
-        disabled={isDisabled}
-        onClick={() => onChange(!isOn)}
-      />
-    </div>
   );
 }

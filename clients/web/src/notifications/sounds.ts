@@ -1,4 +1,5 @@
 /** Synthesized notification sounds. Each device has its own choice. */
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 /** The frequencies of each sound's notes, in hertz. */
 const NOTES = { chime: [784, 1175], ding: [1319], knock: [220, 220, 262], off: [] };
@@ -12,11 +13,11 @@ const REPEAT_MS_MIN = 1_500;
 let playedMs = -Infinity;
 
 export function readSound(): Sound {
-  return SOUNDS.find((sound) => sound === localStorage.getItem(KEY)) ?? 'chime';
+  return SOUNDS.find((sound) => sound === preferences.get(KEY)) ?? 'chime';
 }
 
 export function chooseSound(sound: Sound): void {
-  localStorage.setItem(KEY, sound);
+  preferences.set(KEY, sound);
 }
 
 /** A page may not play audio until the user first interacts with it. */

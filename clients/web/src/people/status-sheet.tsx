@@ -11,7 +11,9 @@ import {
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseLocalTime, toLocalTime } from '@parley/react/internal/schedule/due-times.ts';
-import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { type Duration, DURATIONS, getExpiry } from './profile-times.ts';
 import './people.css';
 
@@ -75,11 +77,7 @@ export function StatusSheet(props: { onClose: () => void; children?: ReactNode }
         <StatusField draft={draft} change={change} onSubmit={() => save(draft)} />
         <Presets draft={draft} change={change} />
         <ExpiryField draft={draft} change={change} />
-        {errorText && (
-          <p className="error" role="alert">
-            {errorText}
-          </p>
-        )}
+        <ErrorMessage text={errorText} />
         {props.children}
       </div>
     </Sheet>
@@ -103,27 +101,23 @@ function useSaveStatus(onSaved: () => void): {
 } {
   const client = useClient();
   const isLive = useConnection().phase === 'live';
-  const [isBusy, setBusy] = useState(false);
-  const [errorText, setErrorText] = useState('');
+  const { run, isBusy, error, setError } = useAction(
+    (thrown) => `${strings.profile.statusNotSaved} ${describeError(thrown)}`,
+  );
   const save = ({ emoji, text, duration, customTime }: Draft): void => {
-    if (isBusy) return;
     const statusText = text.trim();
     const statusEmoji = emoji || (statusText && DEFAULT_EMOJI);
     const expiry =
       duration === 'custom' && statusEmoji
         ? parseLocalTime(customTime, Date.now())
         : getExpiry(duration === 'custom' ? 'never' : duration, Date.now());
-    if (typeof expiry === 'string') return setErrorText(strings.schedule.invalid[expiry]);
-    if (!isLive) return setErrorText(strings.profile.offline);
-    setBusy(true);
-    client.me
-      .update({ statusText, statusEmoji, statusExpireTimeMs: expiry })
-      .then(onSaved, (error: unknown) => {
-        setBusy(false);
-        setErrorText(`${strings.profile.statusNotSaved} ${describeReason(getReason(error))}`);
-      });
+    if (typeof expiry === 'string') return setError(strings.schedule.invalid[expiry]);
+    if (!isLive) return setError(strings.profile.offline);
+    run(() =>
+      client.me.update({ statusText, statusEmoji, statusExpireTimeMs: expiry }).then(onSaved),
+    );
   };
-  return { save, isBusy, errorText, clearError: () => setErrorText('') };
+  return { save, isBusy, errorText: error ?? '', clearError: () => setError(undefined) };
 }
 
 function StatusField({

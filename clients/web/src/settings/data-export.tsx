@@ -1,21 +1,16 @@
 /** Exports all the data that the user can read, as a personal copy or for migration to another server. */
 import type { Auth } from '@parley/sdk/auth';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { saveUrl, saveBlob } from '@parley/react/internal/media/save.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 export function DataExport({ auth }: { auth: Auth }): ReactNode {
-  const [errorText, setErrorText] = useState('');
-  const take = (): void => {
-    setErrorText('');
-    fetchExportUrl(auth).then(
-      (url) => saveUrl(url, 'parley.zip'),
-      (error: unknown) => setErrorText(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE')),
-    );
-  };
+  const { run, error: errorText } = useAction(describeExportError);
+  const take = (): void => run(async () => saveUrl(await fetchExportUrl(auth), 'parley.zip'));
   return (
     <section className="section" aria-labelledby="own-data-title">
       <h3 id="own-data-title">{strings.ownData}</h3>
@@ -35,31 +30,29 @@ export function DataExport({ auth }: { auth: Auth }): ReactNode {
 function EncryptedExport(): ReactNode {
   const client = useClient();
   const { phase } = useEncryption();
-  const [statusText, setStatusText] = useState('');
+  const { run, isBusy, error } = useAction(describeExportError);
   if (phase === 'locked') return <p className="note">{strings.lockedData}</p>;
   if (phase !== 'ready') return null;
   const take = async (): Promise<void> => {
-    setStatusText(strings.oneMoment);
-    try {
-      const lines: string[] = [];
-      for await (const line of client.encrypted?.history() ?? []) lines.push(line);
-      saveBlob(new Blob(lines, { type: 'application/jsonl' }), 'parley-encrypted.jsonl');
-      setStatusText('');
-    } catch (error) {
-      setStatusText(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE'));
-    }
+    const lines: string[] = [];
+    for await (const line of client.encrypted?.history() ?? []) lines.push(line);
+    saveBlob(new Blob(lines, { type: 'application/jsonl' }), 'parley-encrypted.jsonl');
   };
   return (
     <>
       <p className="note">{strings.encryptedDataNote}</p>
-      <button type="button" className="button" onClick={() => void take()}>
+      <button type="button" className="button" onClick={() => run(take)}>
         {strings.exportEncrypted}
       </button>
       <p className="note" role="status">
-        {statusText}
+        {isBusy ? strings.oneMoment : error}
       </p>
     </>
   );
+}
+
+function describeExportError(error: unknown): string {
+  return describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE');
 }
 
 /** Returns a download URL, so that the browser can stream an export of any size to disk. */

@@ -1,9 +1,10 @@
 /** Deletes the account after explaining the consequences and asking for the password. */
 import type { Auth } from '@parley/sdk/auth';
-import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import { DataExport } from './data-export.tsx';
 
@@ -18,24 +19,19 @@ type MessagePolicy = 'keep' | 'delete';
 export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode {
   const mayChoose = useHasFeature()('eraseMessages');
   const [messages, setMessages] = useState<MessagePolicy>('keep');
-  const [isRunning, setRunning] = useState(false);
-  const [problem, setError] = useState('');
   const field = useRef<HTMLInputElement>(null);
-  const act = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const password = readField(e.currentTarget, 'password');
-    setError('');
-    setRunning(true);
-    try {
-      await auth.deleteAccount({ password, messages });
-      signOut();
-    } catch (error) {
-      const reason = getReason(error);
-      setRunning(false);
-      setError(reason === 'LOGIN_FAILED' ? strings.wrongPassword : describeReason(reason));
-      field.current?.select();
-    }
-  };
+  const { submit, isBusy, error } = useAction((thrown) => {
+    field.current?.select();
+    return getReason(thrown) === 'LOGIN_FAILED' ? strings.wrongPassword : describeError(thrown);
+  });
+  // Wiping the device takes a moment longer.
+  const [isDeleted, setDeleted] = useState(false);
+  const isRunning = isBusy || isDeleted;
+  const act = submit(async (form) => {
+    await auth.deleteAccount({ password: readField(form, 'password'), messages });
+    setDeleted(true);
+    signOut();
+  });
   return (
     <>
       <ul className="follows">
@@ -45,7 +41,7 @@ export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode 
       </ul>
       <p>{strings.copyFirst}</p>
       <DataExport auth={auth} />
-      <form className="section" onSubmit={(e) => void act(e)}>
+      <form className="section" onSubmit={act}>
         {mayChoose && <MessagePolicyField chosen={messages} onChoose={setMessages} />}
         <div className="field">
           <label htmlFor="delete-password">{strings.password}</label>
@@ -56,11 +52,11 @@ export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode 
             type="password"
             autoComplete="current-password"
             ref={field}
-            aria-invalid={problem !== ''}
+            aria-invalid={error !== undefined}
             aria-describedby="delete-trouble"
           />
           <p className="error" role="alert" id="delete-trouble">
-            {problem}
+            {error}
           </p>
         </div>
         <button type="submit" className="button danger" disabled={isRunning}>

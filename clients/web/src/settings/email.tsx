@@ -1,6 +1,6 @@
 /** The account's email address, used to reset a forgotten password. */
 import { type Auth, type OwnSignIn, signInWays } from '@parley/sdk/auth';
-import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import {
@@ -8,6 +8,7 @@ import {
   getReason,
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface EmailProps {
@@ -24,25 +25,18 @@ interface FieldError {
 
 export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
   const [sent, setSent] = useState<{ readonly ticket: string; readonly email: string }>();
-  const [fieldError, setFieldError] = useState<FieldError | undefined>(undefined);
-  const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const form = e.currentTarget;
-    setFieldError(undefined);
-    try {
-      if (sent !== undefined) {
-        await signInWays(auth).confirmEmail({ ticket: sent.ticket, code: readField(form, 'code') });
-        return onChange();
-      }
-      const email = readField(form, 'email').trim();
-      const password = readField(form, 'password');
-      const language = document.documentElement.lang;
-      const ticket = await signInWays(auth).setEmail({ email, password, language });
-      if (ticket === undefined) onChange();
-      else setSent({ ticket, email });
-    } catch (error) {
-      setFieldError(toFieldError(error));
+  const { submit, error: fieldError } = useAction(toFieldError);
+  const save = async (form: HTMLFormElement): Promise<void> => {
+    if (sent !== undefined) {
+      await signInWays(auth).confirmEmail({ ticket: sent.ticket, code: readField(form, 'code') });
+      return onChange();
     }
+    const email = readField(form, 'email').trim();
+    const password = readField(form, 'password');
+    const language = document.documentElement.lang;
+    const ticket = await signInWays(auth).setEmail({ email, password, language });
+    if (ticket === undefined) onChange();
+    else setSent({ ticket, email });
   };
   const getError = (field: FieldError['field']): string | undefined =>
     fieldError?.field === field ? fieldError.text : undefined;
@@ -56,7 +50,7 @@ export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
       </div>
     );
   return (
-    <form className="section" noValidate onSubmit={(e) => void submit(e)}>
+    <form className="section" noValidate onSubmit={submit(save)}>
       {sent === undefined ? (
         <>
           <Field

@@ -2,13 +2,14 @@
 import { useSyncExternalStore } from 'react';
 import { readSession } from '../account/session-store.ts';
 import type { Layout } from '@parley/react/internal/ui/layout.ts';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 const KEY = 'parley.layout';
 /** The splash screen stays until then. A new device has nothing else to show before the server responds. */
 const DEADLINE_MS = 30_000;
 
 export function readLayout(): Layout {
-  return localStorage.getItem(KEY) === 'workspace' ? 'workspace' : 'messenger';
+  return preferences.get(KEY) === 'workspace' ? 'workspace' : 'messenger';
 }
 
 /** Also follows changes in other tabs. */
@@ -17,17 +18,17 @@ export function useCachedLayout(): Layout {
 }
 
 export function cacheLayout(layout: Layout): void {
-  localStorage.setItem(KEY, layout);
+  preferences.set(KEY, layout);
   dispatchEvent(new Event(KEY));
 }
 
 export function clearLayout(): void {
-  localStorage.removeItem(KEY);
+  preferences.set(KEY, null);
 }
 
 /** Fills an empty cache, as after a sign-in. If that fails or is slow, the layout changes when the settings arrive. */
 export async function loadLayout(): Promise<void> {
-  if (localStorage.getItem(KEY) !== null) return;
+  if (preferences.get(KEY) !== null) return;
   const layout = await fetchLayout().catch(() => undefined);
   cacheLayout(layout ?? 'messenger');
 }

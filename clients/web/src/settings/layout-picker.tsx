@@ -1,7 +1,8 @@
 /** The choice between the two layouts. */
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { type Layout, useLayout } from '@parley/react/internal/ui/layout.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { cacheLayout } from './layout-cache.ts';
@@ -12,17 +13,17 @@ export function LayoutPicker(): ReactNode {
   const client = useClient();
   const settings = useNotifications()?.settings;
   const current = useLayout();
-  const [hasFailed, setFailed] = useState(false);
+  const { run, error } = useAction(() => {
+    cacheLayout(current);
+    return strings.layoutNotSaved;
+  });
   const choose = (layout: Layout): void => {
-    setFailed(false);
     cacheLayout(layout);
     // The settings are not open until the first connection.
-    const saving =
-      settings?.update({ layout }) ?? client.call('Notifications.UpdateSettings', { layout });
-    saving.catch(() => {
-      cacheLayout(current);
-      setFailed(true);
-    });
+    run(
+      () => settings?.update({ layout }) ?? client.call('Notifications.UpdateSettings', { layout }),
+      layout,
+    );
   };
   return (
     <>
@@ -39,8 +40,8 @@ export function LayoutPicker(): ReactNode {
           </label>
         ))}
       </div>
-      <p className={hasFailed ? 'error' : 'note'} role="status">
-        {hasFailed ? strings.layoutNotSaved : strings.layoutNotes[current]}
+      <p className={error ? 'error' : 'note'} role="status">
+        {error ?? strings.layoutNotes[current]}
       </p>
     </>
   );

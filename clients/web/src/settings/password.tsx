@@ -1,10 +1,12 @@
 /** Changes the password, which signs out all other devices and rotates the encryption keys. */
 import type { Auth } from '@parley/sdk/auth';
-import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describePasswordError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface PasswordProps {
@@ -19,30 +21,26 @@ interface FieldError {
 }
 
 export function Password({ auth, onDone }: PasswordProps): ReactNode {
-  const [fieldError, setFieldError] = useState<FieldError | undefined>(undefined);
   const old = useRef<HTMLInputElement>(null);
   const [isDone, setDone] = useState(false);
   const { phase, hasRecovery } = useEncryption();
   const [keyStatus, changeKeys, isCodeMissing] = useKeyRotation();
-  const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const [oldPassword, newPassword] = ['old', 'new'].map((name) =>
-      readField(e.currentTarget, name),
-    );
-    try {
-      await auth.changePassword({ oldPassword: oldPassword ?? '', newPassword: newPassword ?? '' });
-      setDone(true);
-      if (phase === 'ready') changeKeys('others');
-    } catch (error) {
-      const reason = getReason(error);
-      const isOld = reason === 'LOGIN_FAILED';
-      setFieldError({ isOld, text: isOld ? strings.wrongPassword : describePasswordError(error) });
-      if (isOld) old.current?.select();
-    }
-  };
+  const { submit, error: fieldError } = useAction((error): FieldError => {
+    const isOld = getReason(error) === 'LOGIN_FAILED';
+    if (isOld) old.current?.select();
+    return { isOld, text: isOld ? strings.wrongPassword : describePasswordError(error) };
+  });
+  const save = submit(async (form) => {
+    await auth.changePassword({
+      oldPassword: readField(form, 'old'),
+      newPassword: readField(form, 'new'),
+    });
+    setDone(true);
+    if (phase === 'ready') changeKeys('others');
+  });
   if (isDone) return <PasswordChanged {...{ keyStatus, isCodeMissing, onDone }} />;
   return (
-    <form className="section" onSubmit={(e) => void save(e)}>
+    <form className="section" onSubmit={save}>
       <div className="field">
         <label htmlFor="old-password">{strings.oldPassword}</label>
         <input
@@ -80,14 +78,6 @@ export function Password({ auth, onDone }: PasswordProps): ReactNode {
         {strings.changePassword}
       </button>
     </form>
-  );
-}
-
-function ErrorMessage({ text }: { text: string }): ReactNode {
-  return (
-    <p className="error" role="alert">
-      {text}
-    </p>
   );
 }
 

@@ -10,25 +10,25 @@ import {
   setLinkPreviews,
   areLinkPreviewsOn,
 } from '@parley/react/internal/media/link-preview-setting.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 
 const AUDIENCES = ['all', 'contacts', 'none'] as const;
 
 export function Privacy(): ReactNode {
   const client = useClient();
-  const { privacy } = useMe();
+  const { privacy, kind, timeZoneHidden } = useMe();
   // Apply the choice optimistically, and revert it if the server rejects it.
   const [chosen, setChosen] = useState<PrivacyChoices>({});
   const { reads = 'all', lastSeen = 'all' } = { ...privacy, ...chosen };
-  const [errorText, setErrorText] = useState('');
+  const { run, error: errorText } = useAction((error) => {
+    setChosen({});
+    return describeError(error);
+  });
   const choose = (change: PrivacyChoices): void => {
-    setErrorText('');
     setChosen({ ...chosen, ...change });
-    client.me.update({ privacy: change }).catch((error: unknown) => {
-      setChosen({});
-      setErrorText(describeReason(getReason(error)));
-    });
+    run(() => client.me.update({ privacy: change }), change);
   };
   return (
     <>
@@ -48,47 +48,27 @@ export function Privacy(): ReactNode {
           ))}
         </div>
       </fieldset>
-      <div className="setting">
-        <span className="grow">
-          {strings.readReceipts}
-          <span className="note">{strings.readReceiptsNote}</span>
-        </span>
-        <button
-          type="button"
-          role="switch"
-          className="switch"
-          aria-checked={reads === 'all'}
-          aria-label={strings.readReceipts}
-          onClick={() => choose({ reads: reads === 'all' ? 'none' : 'all' })}
-        />
-      </div>
+      <SettingSwitch
+        label={strings.readReceipts}
+        note={strings.readReceiptsNote}
+        isOn={reads === 'all'}
+        onChange={(isOn) => choose({ reads: isOn ? 'all' : 'none' })}
+      />
       <p className="error" role="alert">
         {errorText}
       </p>
-      <LocalTimeSetting onError={setErrorText} />
+      {/* Guests have no time zone. */}
+      {kind !== 'guest' && (
+        <SettingSwitch
+          label={strings.profile.showLocalTime}
+          note={strings.profile.showLocalTimeNote}
+          isOn={!timeZoneHidden}
+          onChange={(isOn) => run(() => client.me.update({ timeZoneHidden: !isOn }), isOn)}
+        />
+      )}
       <LinkPreviewSetting />
       <BlockedUsers />
     </>
-  );
-}
-
-function LocalTimeSetting({ onError }: { onError: (text: string) => void }): ReactNode {
-  const client = useClient();
-  const { kind, timeZoneHidden } = useMe();
-  // Guests have no time zone.
-  if (kind === 'guest') return null;
-  return (
-    <SettingSwitch
-      label={strings.profile.showLocalTime}
-      note={strings.profile.showLocalTimeNote}
-      isOn={!timeZoneHidden}
-      onChange={(isOn) => {
-        onError('');
-        client.me
-          .update({ timeZoneHidden: !isOn })
-          .catch((error: unknown) => onError(describeReason(getReason(error))));
-      }}
-    />
   );
 }
 
@@ -102,20 +82,12 @@ function LinkPreviewSetting(): ReactNode {
     setOn(!isOn);
   };
   return (
-    <div className="setting">
-      <span className="grow">
-        {strings.linkCards}
-        <span className="note">{strings.linkCardsNote}</span>
-      </span>
-      <button
-        type="button"
-        role="switch"
-        className="switch"
-        aria-checked={isOn}
-        aria-label={strings.linkCards}
-        onClick={choose}
-      />
-    </div>
+    <SettingSwitch
+      label={strings.linkCards}
+      note={strings.linkCardsNote}
+      isOn={isOn}
+      onChange={choose}
+    />
   );
 }
 
@@ -138,12 +110,7 @@ function BlockedUsers(): ReactNode {
 function BlockedUser({ userId }: { userId: string }): ReactNode {
   const { people: users } = useClient();
   const name = useName(userId) || strings.someone;
-  const [errorText, setErrorText] = useState('');
-  const free = (): void => {
-    users.setContact(userId, 'none').catch((error: unknown) => {
-      setErrorText(describeReason(getReason(error)));
-    });
-  };
+  const { run, error: errorText = '' } = useAction();
   return (
     <li className="person" data-blocked={userId}>
       <FlagAvatar id={userId} name={name} size="small" />
@@ -157,7 +124,7 @@ function BlockedUser({ userId }: { userId: string }): ReactNode {
         type="button"
         className="button small"
         aria-label={strings.unblockPerson(name)}
-        onClick={free}
+        onClick={() => run(() => users.setContact(userId, 'none'))}
       >
         {strings.unblock}
       </button>

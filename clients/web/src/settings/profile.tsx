@@ -2,7 +2,6 @@
 import { useClient, useMe } from '@parley/sdk/react';
 import {
   type ComponentProps,
-  type SubmitEvent,
   type ReactNode,
   useEffect,
   useEffectEvent,
@@ -16,7 +15,8 @@ import { StatusSummary } from '../people/status-summary.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 const NAME_MAX = 100;
@@ -93,7 +93,7 @@ function ProfileField({ name, label, ...input }: ProfileFieldProps): ReactNode {
       () => showToast(strings.saved),
       (error: unknown) => {
         isUnsaved.current = true;
-        showToast(`${strings.profileNotSaved} ${describeReason(getReason(error))}`);
+        showToast(`${strings.profileNotSaved} ${describeError(error)}`);
       },
     );
   };
@@ -129,21 +129,16 @@ function ProfileField({ name, label, ...input }: ProfileFieldProps): ReactNode {
 export function Username({ onDone }: { onDone: () => void }): ReactNode {
   const client = useClient();
   const me = useMe();
-  const [errorText, setErrorText] = useState<string | undefined>(undefined);
-  const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
-    e.preventDefault();
-    const username = readField(e.currentTarget, 'username').trim().toLowerCase();
-    try {
-      if (username !== me.username) await client.me.update({ username });
-      onDone();
-    } catch (error) {
-      setErrorText(
-        getReason(error) === 'BAD_FIELD' ? strings.badUsername : describeReason(getReason(error)),
-      );
-    }
+  const { submit, error: errorText } = useAction((error) =>
+    getReason(error) === 'BAD_FIELD' ? strings.badUsername : describeError(error),
+  );
+  const save = async (form: HTMLFormElement): Promise<void> => {
+    const username = readField(form, 'username').trim().toLowerCase();
+    if (username !== me.username) await client.me.update({ username });
+    onDone();
   };
   return (
-    <form className="section" onSubmit={(e) => void save(e)}>
+    <form className="section" onSubmit={submit(save)}>
       <div className="field">
         <label htmlFor="username">{strings.username}</label>
         <input

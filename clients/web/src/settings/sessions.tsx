@@ -1,53 +1,47 @@
 /** Lists the user's sessions, and signs out one device or all other devices. */
 import type { Devices, EndToEnd, Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useContext, useEffect, useState } from 'react';
+import { type ReactNode, useCallback, useContext, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import {
   EncryptionContext,
   useEncryption,
 } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { revokeSessions, removeDevices, withKeyHolders } from './revoke-sessions.ts';
 
 export function Sessions(): ReactNode {
   const client = useClient();
-  const [sessions, setSessions] = useState<readonly Session[] | undefined>(undefined);
-  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   const { phase, hasRecovery } = useEncryption();
   const hasKeys = phase !== 'off';
   const [confirming, setConfirming] = useState<readonly Session[] | undefined>(undefined);
   const endToEnd = useContext(EncryptionContext);
   const [keyStatus, changeKeys] = useKeyRotation();
-  const load = useCallback(async () => {
-    try {
-      setSessions(await listSessions(client.devices, hasKeys ? endToEnd : undefined));
-      setErrorText(undefined);
-    } catch (error) {
-      setErrorText(describeReason(getReason(error)));
-    }
-  }, [client, endToEnd, hasKeys]);
-  useEffect(() => void load(), [load]);
-  const end = async (ended: readonly Session[]): Promise<void> => {
-    const ending = { devices: client.devices, sessions: sessions ?? [], ended };
-    try {
+  const load = useCallback(
+    () => listSessions(client.devices, hasKeys ? endToEnd : undefined),
+    [client, endToEnd, hasKeys],
+  );
+  const { value: sessions, errorText, reload, update } = useRequest(load);
+  const { run, error } = useAction();
+  const end = (ended: readonly Session[]): void =>
+    run(async () => {
+      const ending = { devices: client.devices, sessions: sessions ?? [], ended };
       if (!hasKeys) await revokeSessions(ending);
       const removed = hasKeys ? await removeDevices(ending) : [];
       if (removed.length > 0) changeKeys(removed);
-      await load();
+      const all = await load();
       // Key rotation runs in the background, and these devices would stay in the list until it revokes them, so hide
       // them now.
-      setSessions((all) => all?.filter(({ deviceId }) => !removed.includes(deviceId)));
-    } catch (error) {
-      setErrorText(describeReason(getReason(error)));
-    }
-  };
+      update(() => all.filter(({ deviceId }) => !removed.includes(deviceId)));
+    }, ended);
   // Signing out a device rotates the account's keys, which invalidates the recovery key.
   const requestRevoke = (ended: readonly Session[]): void =>
-    hasRecovery ? setConfirming(ended) : void end(ended);
+    hasRecovery ? setConfirming(ended) : end(ended);
   if (confirming !== undefined)
     return (
       <InlineConfirm
@@ -57,14 +51,15 @@ export function Sessions(): ReactNode {
         onCancel={() => setConfirming(undefined)}
         onConfirm={() => {
           setConfirming(undefined);
-          void end(confirming);
+          end(confirming);
         }}
       />
     );
   const others = (sessions ?? []).filter((session) => session.current !== true);
   return (
     <>
-      {errorText !== undefined && <LoadError text={errorText} retry={() => void load()} />}
+      <ErrorMessage text={errorText} onRetry={reload} />
+      <ErrorMessage text={error} />
       <ul className="card-list" aria-busy={sessions === undefined}>
         {(sessions ?? []).map((session) => (
           <SessionItem
@@ -94,17 +89,6 @@ async function listSessions(
   const sessions = await devices.sessions();
   const holders = (await endToEnd?.keyHolders()) ?? [];
   return withKeyHolders(sessions, holders, holders.length > 0 ? await devices.list() : []);
-}
-
-function LoadError({ text, retry }: { text: string; retry: () => void }): ReactNode {
-  return (
-    <p className="error" role="alert">
-      {text}{' '}
-      <button type="button" className="link-button" onClick={retry}>
-        {strings.retry}
-      </button>
-    </p>
-  );
 }
 
 function SessionItem({ session, revoke }: { session: Session; revoke: () => void }): ReactNode {

@@ -1,37 +1,25 @@
 /** Sets the status that other users see: online, away, busy or invisible. Hidden if the server has presence turned off. */
 import type { OwnStatus } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { type ReactNode, useCallback } from 'react';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 
 const STATUSES = ['online', 'away', 'busy', 'invisible'] as const;
 
 export function StatusPicker(): ReactNode {
   const client = useClient();
-  const [status, setStatus] = useState<OwnStatus | undefined>(undefined);
-  const [note, setNote] = useState('');
-  useEffect(() => {
-    let isOpen = true;
-    client.me.status().then(
-      (now) => isOpen && setStatus(now),
-      // If the request fails, no options are shown.
-      () => undefined,
-    );
-    return () => {
-      isOpen = false;
-    };
-  }, [client]);
+  const { value: status, update } = useRequest(useCallback(() => client.me.status(), [client]));
+  const { run, error: note } = useAction((error) => {
+    if (status !== undefined) update(() => status);
+    return describeError(error);
+  });
   if (status === undefined) return null;
-  const choose = async (choice: OwnStatus): Promise<void> => {
-    setStatus(choice);
-    setNote('');
-    try {
-      await client.me.setStatus(choice);
-    } catch (error) {
-      setStatus(status);
-      setNote(describeReason(getReason(error)));
-    }
+  const choose = (choice: OwnStatus): void => {
+    update(() => choice);
+    run(() => client.me.setStatus(choice), choice);
   };
   return (
     <fieldset className="section plain">
@@ -43,7 +31,7 @@ export function StatusPicker(): ReactNode {
               type="radio"
               name="status"
               checked={status === choice}
-              onChange={() => void choose(choice)}
+              onChange={() => choose(choice)}
             />
             <span>{strings.ownStatuses[choice]}</span>
           </label>

@@ -1,4 +1,5 @@
 /** The theme, which follows the system unless it is overridden on this device. */
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 export type Theme = 'system' | 'light' | 'dark';
 export const THEMES: readonly Theme[] = ['system', 'light', 'dark'];
@@ -6,7 +7,7 @@ export const THEMES: readonly Theme[] = ['system', 'light', 'dark'];
 const KEY = 'parley.theme';
 
 export function readTheme(): Theme {
-  const kept = localStorage.getItem(KEY);
+  const kept = preferences.get(KEY);
   return THEMES.find((theme) => theme === kept) ?? 'system';
 }
 
@@ -16,7 +17,6 @@ export function applyTheme(theme: Theme): void {
 }
 
 export function chooseTheme(theme: Theme): void {
-  if (theme === 'system') localStorage.removeItem(KEY);
-  else localStorage.setItem(KEY, theme);
+  preferences.set(KEY, theme === 'system' ? null : theme);
   applyTheme(theme);
 }

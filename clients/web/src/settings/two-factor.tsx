@@ -7,7 +7,8 @@ import { hasPasskeys, createPasskey } from '../account/passkey.ts';
 import { RecoveryCodes } from '../account/recovery-codes.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import type { AccountSignIn } from './use-sign-in-methods.ts';
 
@@ -29,7 +30,8 @@ export function TwoFactorPage({ auth, own, onChange }: TwoFactorProps): ReactNod
       noValidate
       onSubmit={(e) => {
         e.preventDefault();
-        void (app === undefined ? acts.addApp() : acts.confirmApp());
+        if (app === undefined) acts.addApp();
+        else acts.confirmApp();
       }}
     >
       {app === undefined ? (
@@ -77,11 +79,11 @@ interface FactorActions {
   /** The recovery codes, which are only shown once. */
   readonly codes: readonly string[];
   readonly error: string | undefined;
-  readonly addApp: () => Promise<void>;
-  readonly confirmApp: () => Promise<void>;
-  readonly addPasskey: () => Promise<void>;
-  readonly newCodes: () => Promise<void>;
-  readonly remove: (factor: Factor) => Promise<void>;
+  readonly addApp: () => void;
+  readonly confirmApp: () => void;
+  readonly addPasskey: () => void;
+  readonly newCodes: () => void;
+  readonly remove: (factor: Factor) => void;
 }
 
 /** Every action requires the password, but the user only has to enter it once. */
@@ -93,19 +95,13 @@ function useFactorActions(
   const ways = signInWays(auth);
   const [app, setApp] = useState<NewFactor | undefined>(undefined);
   const [codes, setCodes] = useState<readonly string[]>([]);
-  const [errorText, setErrorText] = useState<string | undefined>(undefined);
+  const { run, error: errorText } = useAction((error) =>
+    getReason(error) === 'LOGIN_FAILED' ? strings.wrongPassword : describeError(error),
+  );
   const typed = (name: string): string =>
     form.current === null ? '' : readField(form.current, name);
-  const act = async (work: (password: string) => Promise<readonly string[]>): Promise<void> => {
-    setErrorText(undefined);
-    try {
-      setCodes(await work(typed('password')));
-      changed();
-    } catch (error) {
-      const reason = getReason(error);
-      setErrorText(reason === 'LOGIN_FAILED' ? strings.wrongPassword : describeReason(reason));
-    }
-  };
+  const act = (work: (password: string) => Promise<readonly string[]>): void =>
+    run(() => work(typed('password')).then(setCodes).then(changed));
   return {
     app,
     codes,
@@ -146,12 +142,12 @@ function MoreActions({ own, addPasskey, newCodes }: MoreActionsProps): ReactNode
   return (
     <>
       {hasPasskeys() && (
-        <button type="button" className="button outline" onClick={() => void addPasskey()}>
+        <button type="button" className="button outline" onClick={addPasskey}>
           {strings.addPasskey}
         </button>
       )}
       {factors.length > 0 && (
-        <button type="button" className="button outline" onClick={() => void newCodes()}>
+        <button type="button" className="button outline" onClick={newCodes}>
           {strings.newRecoveryCodes(recoveryCodesLeft)}
         </button>
       )}
@@ -161,7 +157,7 @@ function MoreActions({ own, addPasskey, newCodes }: MoreActionsProps): ReactNode
 
 interface FactorListProps {
   readonly factors: readonly Factor[];
-  readonly remove: (factor: Factor) => Promise<void>;
+  readonly remove: (factor: Factor) => void;
 }
 
 function FactorList({ factors, remove }: FactorListProps): ReactNode {
@@ -185,7 +181,7 @@ function FactorList({ factors, remove }: FactorListProps): ReactNode {
               type="button"
               className="button small danger"
               aria-label={strings.removeFactor(name)}
-              onClick={() => void remove(factor)}
+              onClick={() => remove(factor)}
             >
               {strings.remove}
             </button>

@@ -4,7 +4,7 @@ import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { readSession } from '../account/session-store.ts';
 import { useWorkspace } from '../account/workspace.ts';
 import { strings } from '../i18n/strings.ts';
@@ -115,17 +115,12 @@ function Action({ label, onClick }: { label: string; onClick: () => void }): Rea
 function TestButton(): ReactNode {
   const client = useClient();
   const [status, setStatus] = useState('');
-  const test = (): void => {
-    if (status === strings.oneMoment) return;
-    setStatus(strings.oneMoment);
-    sendTest(client).then(setStatus, (error: unknown) =>
-      setStatus(describeReason(getReason(error))),
-    );
-  };
+  const { run, isBusy, error } = useAction();
+  const test = (): void => run(() => sendTest(client).then(setStatus));
   return (
     <>
       <Action label={strings.deviceSetup.testNow} onClick={test} />
-      <p role="status">{status}</p>
+      <p role="status">{isBusy ? strings.oneMoment : (error ?? status)}</p>
     </>
   );
 }

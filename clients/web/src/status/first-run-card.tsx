@@ -1,6 +1,7 @@
 /** Offers notifications. A phone gets its setup steps at once, and a desktop a single question after the first message. */
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
@@ -44,7 +45,7 @@ function DesktopCard(): ReactNode {
 
 function PhoneCard(): ReactNode {
   const state = useNotificationState();
-  const isDismissed = useSyncExternalStore(subscribe, () => localStorage.getItem(KEY) !== null);
+  const isDismissed = useSyncExternalStore(subscribe, () => preferences.get(KEY) !== null);
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -86,7 +87,7 @@ function Card({
 }
 
 function dismiss(): void {
-  localStorage.setItem(KEY, 'off');
+  preferences.set(KEY, 'off');
   dispatchEvent(new Event(KEY));
 }
 

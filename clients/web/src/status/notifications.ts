@@ -1,5 +1,6 @@
 /** Whether this device shows notifications. Permission is requested only after the user clicks to enable them. */
 import { useSyncExternalStore } from 'react';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 /**
  * `ask` means that permission has not been requested yet. `no` means that notifications are unsupported or have been
@@ -15,7 +16,7 @@ let rendered: NotificationState | undefined;
 export function getNotificationState(): NotificationState {
   const permission = 'Notification' in globalThis ? Notification.permission : 'denied';
   if (permission === 'denied') return 'no';
-  if (localStorage.getItem(KEY) === 'off') return 'off';
+  if (preferences.get(KEY) === 'off') return 'off';
   return permission === 'granted' ? 'on' : 'ask';
 }
 
@@ -44,8 +45,7 @@ function refresh(): void {
 
 /** Must be called from a click handler, because browsers show the permission prompt only in response to a click. */
 export async function setNotificationsEnabled(isOn: boolean): Promise<void> {
-  if (isOn) localStorage.removeItem(KEY);
-  else localStorage.setItem(KEY, 'off');
+  preferences.set(KEY, isOn ? null : 'off');
   if (isOn && Notification.permission === 'default') await Notification.requestPermission();
   refresh();
 }
