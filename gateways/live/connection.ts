@@ -14,6 +14,7 @@ import type { NodeActivity } from '../../api/admission/node-activity.ts';
 import { METHOD_RULES } from '../../api/methods/method-table.ts';
 import { countDecodedElements } from '../../api/codecs/decode-request.ts';
 import { HeldInput } from './held-input.ts';
+import type { ProfileReaders } from './profile-readers.ts';
 import { errorFrame, PING_FRAME } from './protocol/server-frames.ts';
 import { isUserActivity } from './protocol/frame-kind.ts';
 import {
@@ -55,6 +56,7 @@ export interface ConnectionHost {
   readonly users: KnownUsers;
   readonly readsPrivacy: ReadsPrivacy;
   readonly shownPeople: Pick<PresenceFilter, 'watch'>;
+  readonly profileReaders: Pick<ProfileReaders, 'add'>;
   readonly quality: Pick<QualityMetrics, 'reported' | 'recordRejection'>;
   nowMs(): number;
   verify(token: string, address: string, done: (outcome: Caller | ParleyError) => void): void;
@@ -211,6 +213,12 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   /** Called when users that the client is watching come online, go offline or change their status. */
   onPresence(users: readonly VisiblePresence[]): void {
     this.protocol.onPresence(users);
+    this.perform();
+  }
+
+  onProfileStale(userId: string): void {
+    // Unlike other hints, this one is also sent during a catch-up, because the client does not reload afterwards.
+    this.protocol.push({ hint: { topic: 'profile', data: userId } });
     this.perform();
   }
 
@@ -374,6 +382,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       case 'commit':
         return this.#reply(effect.id, encodeCommit(format, effect));
       case 'result':
+        if (effect.method === 'Users.Search') this.#trackProfiles(effect.response);
         return this.#writeResult(effect);
       case 'close':
         this.flush();
@@ -461,6 +470,12 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     }
     this.#reply(id, result);
     this.#host.stores.release(result);
+  }
+
+  #trackProfiles(response: unknown): void {
+    if (this.#isEnded || !this.protocol.wantsHints) return;
+    const { users = [] } = response as { users?: readonly { userId: string }[] };
+    for (const { userId } of users) this.#host.profileReaders.add(this, userId);
   }
 
   #writeFrame(frame: ServerFrame): void {

@@ -31,6 +31,7 @@ import { WorkBudget } from '../../api/admission/work-budget.ts';
 import { Arrivals } from './arrivals.ts';
 import { CheckPolicy } from './check-policy.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
+import { ProfileReaders } from './profile-readers.ts';
 import { ConnectionSet } from './connection-set.ts';
 import { FanOut } from './fan-out.ts';
 import { Feed } from '../../api/store-client/feed.ts';
@@ -137,6 +138,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   readonly readsPrivacy: ReadsPrivacy;
   readonly presence: Presence;
   readonly shownPeople: PresenceFilter;
+  readonly profileReaders: ProfileReaders = new ProfileReaders();
   readonly seen: LastSeen;
   readonly rates: RateLimits;
   readonly work: WorkBudget;
@@ -337,6 +339,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     }
     for (const { userId, updateTimeMs } of profiles) {
       const user = parseId('usr', userId, 'userId');
+      this.profileReaders.onChange(userId);
       this.presence.onProfileChange(user, updateTimeMs);
       this.onPolicyChange(getApplication(user), this.#routes.getByUser(user));
     }
@@ -430,6 +433,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     if (caller === undefined) return;
     this.quality.left(connection.admittedMs, this.nowMs());
     this.seen.left(caller);
+    this.profileReaders.remove(connection);
     this.shownPeople.watch(connection, caller.user, []);
     this.presence.left(caller.user, this.nowMs() - connection.heardMs, connection.isForGood);
     const handle = this.#routes.remove(caller, connection);

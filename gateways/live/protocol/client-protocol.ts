@@ -99,6 +99,10 @@ export class ClientProtocol {
     return this.#wantsProgress;
   }
 
+  get wantsHints(): boolean {
+    return this.#wantsHints;
+  }
+
   get isLive(): boolean {
     return this.#phase === 'live';
   }

@@ -6,6 +6,11 @@ import { UserStore, REFRESH_MS } from './users.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { ServerCalls } from '../connection/server-calls.ts';
 
+function rename({ server }: ClientFixture, userId: string, name: string): void {
+  server.users.set(userId, name);
+  server.pushToUser(ANA, { hint: { topic: 'profile', data: userId } });
+}
+
 describe('people', () => {
   it('shows a changed name within seconds in the list, in the title and on the user’s other devices', async () => {
     const fixture = new ClientFixture();
@@ -17,8 +22,8 @@ describe('people', () => {
     assert.equal(list.get().rows[0]?.name, 'Bo');
     const mine: (string | undefined)[] = [];
     ana.client.me.subscribe(() => mine.push(ana.client.me.get().displayName));
-    fixture.server.users.set(BO, 'Bo Lind-Ruiz');
-    fixture.server.users.set(ANA, 'Ana Lind-Ruiz');
+    rename(fixture, BO, 'Bo Lind-Ruiz');
+    rename(fixture, ANA, 'Ana Lind-Ruiz');
     await fixture.advance(REFRESH_MS + 500);
     assert.equal(list.get().rows[0]?.name, 'Bo Lind-Ruiz');
     assert.equal(info.get().name, 'Bo Lind-Ruiz');
@@ -32,15 +37,15 @@ describe('people', () => {
     const name = (): string | undefined => client.people.get(BO).get()?.displayName;
     name();
     await fixture.advance(300);
-    fixture.server.users.set(BO, 'Bo Lind');
+    rename(fixture, BO, 'Bo Lind');
     await fixture.advance(REFRESH_MS + 500);
     assert.equal(name(), 'Bo Lind');
 
     await fixture.advance(8 * REFRESH_MS);
     fixture.server.calls.length = 0;
-    fixture.server.users.set(BO, 'Bo Ruiz');
+    rename(fixture, BO, 'Bo Ruiz');
     await fixture.advance(3 * REFRESH_MS);
-    assert.equal(fixture.server.calls.length, 0, 'the polling ends');
+    assert.equal(fixture.server.calls.length, 0, 'a user who is no longer shown is not fetched');
     name();
     await fixture.advance(300);
     assert.equal(name(), 'Bo Ruiz');
@@ -59,7 +64,7 @@ describe('people', () => {
     assert.equal(ana.client.conversation(group.id).info.get().name, 'Night Crew');
   });
 
-  it('refreshes no users when none are on screen or the page is hidden', async () => {
+  it('refetches a user only after a change, and only while the user is on a visible page', async () => {
     for (const isHidden of [true, false]) {
       const fixture = new ClientFixture();
       fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
@@ -68,13 +73,17 @@ describe('people', () => {
       await ana.client.start();
       await fixture.advance(500);
       const list = ana.client.conversations({ filter: 'all' });
-      await fixture.advance(500);
+      await fixture.advance(REFRESH_MS + 500);
       fixture.server.calls.length = 0;
+      await fixture.advance(60 * REFRESH_MS);
+      assert.equal(fixture.server.calls.length, 0);
+      rename(fixture, BO, 'Bo Lind');
       await fixture.advance(3 * REFRESH_MS);
-      assert.equal(fixture.server.calls.length, isHidden ? 0 : 3);
+      assert.equal(fixture.server.calls.length, isHidden ? 0 : 1);
       list.close();
+      rename(fixture, BO, 'Bo Ruiz');
       await fixture.advance(3 * REFRESH_MS);
-      assert.equal(fixture.server.calls.length, isHidden ? 0 : 3);
+      assert.equal(fixture.server.calls.length, isHidden ? 0 : 1);
       await ana.client.stop();
       assert.equal(host.timerCount, 0);
     }

@@ -12,12 +12,12 @@ import type { StoredPair } from '../storage/store-port.ts';
 
 const BATCH_MS = 20;
 /**
- * The server pushes name changes for users whose presence we are watching. All other visible users are refetched at
- * this interval.
+ * The server reports when a profile that this connection has read changes. Visible users are then refetched together at
+ * this interval, so that frequent changes cost little. Users whose presence is watched are refetched at once.
  */
 export const REFRESH_MS = 10_000;
 const IDS_MAX = 200;
-/** How many times to refresh a user after a call to `get`, even if there are no subscribers. */
+/** For how many rounds a user counts as visible after a call to `get`, even if there are no subscribers. */
 const REFRESHES_AFTER_GET = 6;
 /** The maximum number of users kept in memory. When it is exceeded, unwatched users are evicted. */
 export const CACHED_MAX = 5_000;
@@ -65,6 +65,8 @@ export class UserStore implements People {
   /** Users that have been requested but not yet returned on this connection. */
   readonly #pending = new Set<UserId>();
   readonly #fresh = new Set<UserId>();
+  /** Users whose next change the server will report. */
+  readonly #tracked = new Set<UserId>();
   /** The remaining refresh count for each user that `get` returned. */
   readonly #refreshesLeft = new Map<UserId, number>();
   /** Cached users who may have been erased. Users who are not displayed are otherwise never fetched again. */
@@ -73,8 +75,7 @@ export class UserStore implements People {
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
   #cancelExpiry: (() => void) | undefined;
-  /** The number of on-screen users refetched in this round. */
-  #refreshedCount = 0;
+  #stopSignals: (() => void) | undefined;
 
   constructor(o: UserStoreOptions) {
     this.#store = o.store;
@@ -104,13 +105,17 @@ export class UserStore implements People {
 
   /** Extracts contact updates from the frames, checks for changed users, and returns the remaining frames. */
   onFrames(frames: readonly ServerFrame[]): readonly ServerFrame[] {
-    for (const { contacts, presence } of frames) {
+    for (const { contacts, presence, hint } of frames) {
+      if (hint?.topic === 'profile') this.#tracked.delete(hint.data ?? '');
+      if (hint?.topic === 'permissions') this.#tracked.clear();
       if (contacts?.items !== undefined) this.#contacts.take(contacts.items);
       for (const { userId, updateTimeMs = 0 } of presence?.users ?? [])
         if (updateTimeMs > (this.#cells.get(userId)?.get()?.updateTimeMs ?? 0))
           this.#enqueue(userId);
     }
-    return frames.filter(({ contacts }) => contacts === undefined);
+    return frames.filter(
+      ({ contacts, hint }) => contacts === undefined && hint?.topic !== 'profile',
+    );
   }
 
   load(pairs: readonly StoredPair[], contacts: StoredPair | undefined): void {
@@ -177,7 +182,7 @@ export class UserStore implements People {
   get(id: UserId): Store<User | undefined> {
     const cell = this.#getCell(id);
     if (this.#refreshesLeft.size < CACHED_MAX) this.#refreshesLeft.set(id, REFRESHES_AFTER_GET);
-    if (!this.#fresh.has(id)) this.#enqueue(id);
+    if (!this.#fresh.has(id) && !this.#tracked.has(id)) this.#enqueue(id);
     return cell;
   }
 
@@ -235,6 +240,9 @@ export class UserStore implements People {
     // If this fails, the contacts are fetched again on the next connection.
     if (features.includes('contacts')) this.#contacts.read().catch(() => undefined);
     this.#fresh.clear();
+    this.#tracked.clear();
+    // Servers before 0.6.0 report no changes.
+    this.#stopSignals ??= this.#host.onSignal(() => this.#tracked.clear());
     for (const [id, cell] of this.#cells)
       if (cell.isWatched || cell.get() === undefined) this.#enqueue(id);
     this.#scheduleRefresh();
@@ -259,17 +267,15 @@ export class UserStore implements People {
         this.#refreshesLeft.set(id, left - 1);
       } else {
         this.#refreshesLeft.delete(id);
-        // The next `get` fetches the user again.
+        // The next `get` fetches the user again if they have changed.
         this.#fresh.delete(id);
       }
-    // Send at most one request. Users who do not fit in it are fetched in later rounds.
-    if (this.#refreshedCount >= ids.size) this.#refreshedCount = 0;
-    const end = this.#refreshedCount + IDS_MAX;
-    for (const id of [...ids].slice(this.#refreshedCount, end)) this.#enqueue(id);
-    this.#refreshedCount = end;
+    for (const id of ids) if (!this.#tracked.has(id)) this.#enqueue(id);
   }
 
   stop(): void {
+    this.#stopSignals?.();
+    this.#stopSignals = undefined;
     this.#cancelExpiry?.();
     this.#cancelRefresh?.();
     this.#cancelRefresh = undefined;
@@ -291,12 +297,17 @@ export class UserStore implements People {
     for (const id of ids) this.#pending.delete(id);
     if (ids.length === 0 || !this.#server.isReady()) return;
     // Include IDs that the server does not recognize, so that each is requested only once per connection.
-    for (const id of ids) this.#fresh.add(id);
+    for (const id of ids) {
+      this.#fresh.add(id);
+      this.#tracked.add(id);
+    }
     this.#server
       .call<{ users?: readonly User[] }>('Users.Search', { ids })
       .then((answer) => this.upsert(answer.users ?? []))
-      // On failure, the users are requested again on the next connection or when they are next displayed.
-      .catch(() => undefined);
+      // The next round requests the visible users again.
+      .catch(() => {
+        for (const id of ids) this.#tracked.delete(id);
+      });
     if (this.#pending.size > 0)
       this.#cancel = this.#host.after(BATCH_MS, () => this.#fetchPending());
   }
@@ -314,6 +325,7 @@ export class UserStore implements People {
       if (cell.isWatched) continue;
       this.#cells.delete(id);
       this.#fresh.delete(id);
+      this.#tracked.delete(id);
       forgotten.push(id);
     }
     // Evict them from the persistent cache too, to limit its size. An evicted user is fetched again the next time they

@@ -1,0 +1,44 @@
+/**
+ * Remembers which profiles each client has read, so that clients can cache them without polling. A client is notified
+ * once per read. It learns of later changes only by reading again, which checks its access again.
+ */
+export interface ProfileReader {
+  onProfileStale(userId: string): void;
+}
+
+/** Beyond this, a reader's oldest profile is reported as stale. */
+export const PROFILES_PER_READER_MAX = 1_000;
+
+export class ProfileReaders {
+  readonly #byUser = new Map<string, Set<ProfileReader>>();
+  readonly #byReader = new Map<ProfileReader, Set<string>>();
+
+  add(reader: ProfileReader, userId: string): void {
+    const userIds = this.#byReader.get(reader) ?? new Set<string>();
+    this.#byReader.set(reader, userIds.add(userId));
+    this.#byUser.set(userId, (this.#byUser.get(userId) ?? new Set<ProfileReader>()).add(reader));
+    if (userIds.size <= PROFILES_PER_READER_MAX) return;
+    const [oldest = ''] = userIds;
+    this.#forget(reader, oldest);
+    reader.onProfileStale(oldest);
+  }
+
+  remove(reader: ProfileReader): void {
+    for (const userId of this.#byReader.get(reader) ?? []) this.#forget(reader, userId);
+    this.#byReader.delete(reader);
+  }
+
+  onChange(userId: string): void {
+    for (const reader of this.#byUser.get(userId) ?? []) {
+      this.#forget(reader, userId);
+      reader.onProfileStale(userId);
+    }
+  }
+
+  #forget(reader: ProfileReader, userId: string): void {
+    this.#byReader.get(reader)?.delete(userId);
+    const readers = this.#byUser.get(userId);
+    readers?.delete(reader);
+    if (readers?.size === 0) this.#byUser.delete(userId);
+  }
+}
