@@ -15,6 +15,7 @@ import { insertText } from '../composer/mentions.ts';
 import { strings } from '../i18n/strings.ts';
 import { getKnownChannels } from './channel-links.ts';
 import { useLiveRequest } from './live-request.tsx';
+import { completesName } from '../text/typed-name.ts';
 
 export interface ChannelSuggestionsProps {
   readonly conversation: Conversation;
@@ -120,9 +121,7 @@ function useMatches(
   const prefix = typed.toLowerCase();
   const rank = (name: string): number => (name.toLowerCase() === prefix ? 0 : 1);
   return [...names]
-    .filter(([, name]) =>
-      [name, ...name.split(/[\s_-]/)].some((part) => part.toLowerCase().startsWith(prefix)),
-    )
+    .filter(([, name]) => completesName(typed, name))
     .toSorted(([, a], [, b]) => rank(a) - rank(b))
     .slice(0, SHOWN_MAX);
 }

@@ -12,6 +12,7 @@ import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
 import { getReason } from '../text/reason-text.ts';
 import { foundMembers, getGroupNames, getKnownMembers, isLargeGroup } from './known-members.ts';
 import { foundUserIds, getOutsiders } from './outsiders.ts';
+import { completesName } from '../text/typed-name.ts';
 
 const DEBOUNCE_MS = 200;
 const FOUND_MAX = 200;
@@ -91,10 +92,12 @@ export function suggest(
   const match = (users: readonly User[]): User[] =>
     users
       .filter(({ userId, username }) => userId !== client.me.get().userId && username !== undefined)
-      .filter(
-        (user) =>
-          (!hasGeneratedUsername(user) && fits(user.username ?? '')) ||
-          getDisplayName(user).split(/\s+/).some(fits),
+      .filter((user) =>
+        completesName(
+          begun,
+          getDisplayName(user),
+          hasGeneratedUsername(user) ? '' : (user.username ?? ''),
+        ),
       );
   const all = getKnownMembers(client, conversation);
   const members = match(all).slice(0, SHOWN_MAX);
@@ -106,15 +109,6 @@ export function suggest(
   const others = match(wanted === '' ? [] : getOutsiders(client))
     .filter((user) => !all.some(({ userId }) => userId === user.userId))
     .slice(0, SHOWN_MAX - members.length);
-  return [...members, ...matchUserGroups(userGroups, fits), ...groups, ...others];
-}
-
-function matchUserGroups(
-  groups: readonly UserGroup[],
-  fits: (word: string) => boolean,
-): readonly UserGroup[] {
-  const matching = groups.filter(({ handle, name = '' }) =>
-    [handle, ...name.split(' ')].some(fits),
-  );
-  return matching.slice(0, USER_GROUPS_MAX);
+  const teams = userGroups.filter(({ handle, name = '' }) => completesName(begun, handle, name));
+  return [...members, ...teams.slice(0, USER_GROUPS_MAX), ...groups, ...others];
 }

@@ -79,9 +79,13 @@ function AttachmentItem(given: ItemProps): ReactNode {
       return <VideoAttachment {...props} />;
     case 'voice':
       return (
-        <Suspense fallback={<div className="sound" />}>
-          <AudioPlayer {...props} />
-        </Suspense>
+        <>
+          {/* Only a recording has a waveform. */}
+          {!props.file.waveform && <FileAttachment {...props} />}
+          <Suspense fallback={<div className="sound" />}>
+            <AudioPlayer {...props} />
+          </Suspense>
+        </>
       );
     case 'file':
       return <FileAttachment {...props} />;

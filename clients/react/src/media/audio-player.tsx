@@ -38,7 +38,11 @@ export function AudioPlayer(props: AudioPlayerProps): ReactNode {
         type="button"
         className="sound-toggle"
         tabIndex={tabIndex}
-        aria-label={isPlaying ? strings.pause : `${strings.play} ${strings.voiceMessage}`}
+        aria-label={
+          isPlaying
+            ? strings.pause
+            : `${strings.play} ${(!file.waveform && file.name) || strings.voiceMessage}`
+        }
         onClick={toggle}
       >
         <Icon name={isPlaying ? 'pause' : 'play'} />

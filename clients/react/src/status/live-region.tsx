@@ -1,4 +1,4 @@
-/** Announces new messages in the open conversation to screen readers. Nothing else is announced. */
+/** Announces new messages to screen readers. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { getDisplayName } from '../text/names.ts';
@@ -6,7 +6,13 @@ import { strings } from '../i18n/strings.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
 import { Announcer } from './announcer.ts';
 
-export function LiveRegion({ conversationId }: { conversationId: string | undefined }): ReactNode {
+interface LiveRegionProps {
+  readonly conversationId: string | undefined;
+  /** Also announces the DMs that are not open, unless they are muted. */
+  readonly includesDms?: boolean;
+}
+
+export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): ReactNode {
   const client = useClient();
   const [announcement, setAnnouncement] = useState({ text: '', count: 0 });
   useEffect(() => {
@@ -14,10 +20,12 @@ export function LiveRegion({ conversationId }: { conversationId: string | undefi
       setAnnouncement(({ count }) => ({ text, count: count + 1 })),
     );
     const off = client.on('message', ({ conversationId: id, row }) => {
-      if (id !== conversationId) return;
+      const isOpen = id === conversationId;
+      const other = !isOpen && includesDms ? client.conversation(id).info.get() : undefined;
+      if (!isOpen && (other?.peer !== row.sender || other.muted)) return;
       const user = client.people.get(row.sender).get();
       announcer.enqueue(
-        `${getDisplayName(user) || strings.someone}: ${getSpokenText(row, client)}`,
+        `${getDisplayName(user) || strings.someone}: ${isOpen ? getSpokenText(row, client) : strings.newMessages(1)}`,
       );
     });
     const offDeleted = client.on('deleted', () => {
@@ -29,7 +37,7 @@ export function LiveRegion({ conversationId }: { conversationId: string | undefi
       off();
       announcer.stop();
     };
-  }, [client, conversationId]);
+  }, [client, conversationId, includesDms]);
   return (
     <div className="sr-only" aria-live="polite" data-live>
       {/* Use a new node each time, because identical text in the same node would not be announced again. */}

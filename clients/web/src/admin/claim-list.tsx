@@ -1,5 +1,6 @@
 /** Shows which imported users have arrived, and emails or downloads the invitations of the others. */
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
+import { matchesName } from '@parley/sdk';
 import { ALWAYS, getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { applyToClaims, downloadClaims, listClaims } from './claim-calls.ts';
@@ -31,8 +32,11 @@ function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [shown, setShown] = useState(SHOWN_AT_ONCE);
   const search = (useAdminRoute().query['search'] ?? '').toLowerCase();
-  const found = claims?.filter(({ displayName, username, email }) =>
-    [displayName, username, email].some((text) => text?.toLowerCase().includes(search)),
+  const found = claims?.filter(
+    ({ displayName, username, email }) =>
+      search === '' ||
+      email?.toLowerCase().includes(search) ||
+      matchesName(search, displayName ?? '', username),
   );
   const select = (userId: string, isSelected: boolean): void =>
     setSelected(new Set([...selected, userId].filter((id) => isSelected || id !== userId)));

@@ -183,7 +183,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
         {conversation && <SideRegion {...panel} conversation={conversation} />}
       </div>
       <Sheets open={open} show={setOpen} auth={auth} signOut={signOut} />
-      <LiveRegion conversationId={selected} />
+      <LiveRegion conversationId={selected} includesDms />
     </LinkContext>
   );
 }

@@ -1,5 +1,5 @@
 /** Resolves the names in a search's filters to IDs and runs the search. */
-import { type Found, type FoundStore, listChannels } from '@parley/sdk';
+import { type Found, type FoundStore, listChannels, matchesName } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
@@ -92,7 +92,7 @@ function useNamedConversation(name = ''): ResolvedName {
   if (query !== '' && isOnline && listed === undefined) return { status: strings.looking };
   // The directory also matches topics.
   const others = (listed ?? [])
-    .filter((channel) => !channel.joined && channel.name.toLowerCase().includes(name.toLowerCase()))
+    .filter((channel) => !channel.joined && matchesName(name, channel.name))
     .map((channel) => ({ id: channel.conversationId, name: channel.name }));
   const all = [...rows, ...others];
   const [first, second] = all.some(isExact) ? all.filter(isExact) : all;

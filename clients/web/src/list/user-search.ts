@@ -1,5 +1,5 @@
 /** Searches users by name on the server, and suggests known users before anything is typed. */
-import type { ConversationRow, User } from '@parley/sdk';
+import { type ConversationRow, matchesName, type User } from '@parley/sdk';
 import { useClient, useConversations, useStore } from '@parley/sdk/react';
 import { useEffect, useMemo, useState } from 'react';
 import { searchEveryone } from '@parley/react/internal/people/search-everyone.ts';
@@ -50,8 +50,7 @@ export function useUserSearch(text: string, scope: 'active' | 'everyone'): UserS
 }
 
 export function matchesQuery(user: User, text: string): boolean {
-  const names = `${user.username ?? ''}\n${user.displayName ?? ''}`;
-  return names.toLowerCase().includes(text.trim().replace(/^@/, '').toLowerCase());
+  return matchesName(text, user.username ?? '', user.displayName ?? '');
 }
 
 export function useConversationSearch(text: string): readonly ConversationRow[] {

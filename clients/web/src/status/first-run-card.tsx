@@ -14,24 +14,35 @@ const KEY = 'parley.ask-setup';
 
 /** The prompts about encryption take precedence. */
 export function ListCard(): ReactNode {
-  return (
-    <LinkPrompt>
-      <RecoveryPrompt>
-        <NotificationCard />
-      </RecoveryPrompt>
-    </LinkPrompt>
-  );
-}
-
-function NotificationCard(): ReactNode {
   const state = useNotificationState();
-  if (getPlatform() !== 'desktop') return <PhoneCard />;
-  return state === 'ask' && <DesktopCard />;
+  // The prompts remount their children when the keys load, which must not close the steps.
+  const [sheet, open] = useSetupSheet();
+  return (
+    <>
+      <LinkPrompt>
+        <RecoveryPrompt>
+          {getPlatform() === 'desktop' ? (
+            state === 'ask' && <DesktopCard />
+          ) : (
+            <PhoneCard onOpen={open} />
+          )}
+        </RecoveryPrompt>
+      </LinkPrompt>
+      {sheet}
+    </>
+  );
 }
 
 /** A phone starts in a conversation, which hides the list. */
 export function ConversationCard(): ReactNode {
-  return !useMinWidth(TWO_REGIONS_PX) && getPlatform() !== 'desktop' && <PhoneCard />;
+  const isShown = !useMinWidth(TWO_REGIONS_PX) && getPlatform() !== 'desktop';
+  const [sheet, open] = useSetupSheet();
+  return (
+    <>
+      {isShown && <PhoneCard onOpen={open} />}
+      {sheet}
+    </>
+  );
 }
 
 function DesktopCard(): ReactNode {
@@ -43,27 +54,25 @@ function DesktopCard(): ReactNode {
   );
 }
 
-function PhoneCard(): ReactNode {
+function PhoneCard({ onOpen }: { onOpen: () => void }): ReactNode {
   const state = useNotificationState();
   const isDismissed = useSyncExternalStore(subscribe, () => preferences.get(KEY) !== null);
-  const [isOpen, setOpen] = useState(false);
+  if (isDismissed || (state !== 'ask' && state !== 'no')) return null;
   return (
-    <>
-      {!isDismissed && (state === 'ask' || state === 'no') && (
-        <Card
-          action={strings.deviceSetup.open}
-          onAnswer={(isYes) => (isYes ? setOpen(true) : dismiss())}
-        />
-      )}
-      {isOpen && (
-        <Sheet title={strings.deviceSetup.title} close={() => setOpen(false)}>
-          <div className="sheet-body" data-focus tabIndex={-1}>
-            <DeviceSetup />
-          </div>
-        </Sheet>
-      )}
-    </>
+    <Card action={strings.deviceSetup.open} onAnswer={(isYes) => (isYes ? onOpen() : dismiss())} />
   );
+}
+
+function useSetupSheet(): [sheet: ReactNode, open: () => void] {
+  const [isOpen, setOpen] = useState(false);
+  const sheet = isOpen && (
+    <Sheet title={strings.deviceSetup.title} close={() => setOpen(false)}>
+      <div className="sheet-body" data-focus tabIndex={-1}>
+        <DeviceSetup />
+      </div>
+    </Sheet>
+  );
+  return [sheet, () => setOpen(true)];
 }
 
 function Card({

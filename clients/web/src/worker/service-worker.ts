@@ -70,6 +70,8 @@ const SHARE_CACHE = 'parley-share';
 const STATE_CACHE = 'parley-notifications';
 /** If a page request takes longer than this, the network is treated as unavailable. */
 const PAGE_MS_MAX = 5_000;
+/** After this long, the app starts from the cache. A shorter wait would often start the old version after an upgrade. */
+const START_MS_MAX = 1_000;
 /** How long a click on a notification waits for the app to start. */
 const CLICK_MS_MAX = 20_000;
 
@@ -86,7 +88,8 @@ worker.addEventListener('fetch', (e) => {
   if (e.request.method !== 'GET') return;
   // Paths under /v1/ are handled by the server itself.
   if (pathname.startsWith('/v1/')) return;
-  if (e.request.mode === 'navigate') e.respondWith(fetchPage(e.request));
+  if (e.request.mode === 'navigate')
+    e.respondWith(pathname === '/' ? fetchApp(e.request) : fetchPage(e.request));
   else if (FILES.includes(pathname)) e.respondWith(fetchAsset(e.request));
 });
 worker.addEventListener('push', (e) =>
@@ -189,6 +192,12 @@ async function pruneCache(): Promise<void> {
   const cache = await caches.open(CACHE);
   for (const request of await cache.keys())
     if (!FILES.includes(new URL(request.url).pathname)) await cache.delete(request);
+}
+
+function fetchApp(request: Request): Promise<Response> {
+  const page = fetchPage(request);
+  const timeout = new Promise((resolve) => setTimeout(resolve, START_MS_MAX));
+  return Promise.race([page, timeout.then(async () => (await caches.match('/')) ?? page)]);
 }
 
 async function fetchPage(request: Request): Promise<Response> {
