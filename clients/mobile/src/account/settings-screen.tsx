@@ -3,7 +3,7 @@ import { useConnection, useMe } from '@parley/sdk/react';
 import type { PushStatus } from '@parley/sdk/react-native';
 import { type ReactNode, useState } from 'react';
 import { Linking, ScrollView, View } from 'react-native';
-import { Avatar, getName } from '../ui/avatar.tsx';
+import { Avatar, getName } from './avatar.tsx';
 import { Button, Label, openLink } from '../ui/controls.tsx';
 import { Header, Screen, Sheet } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';

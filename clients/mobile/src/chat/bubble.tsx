@@ -3,7 +3,7 @@ import type { Conversation, MessageRef, MessageRow, Quote } from '@parley/sdk';
 import { useSendState } from '@parley/sdk/react';
 import { Pressable, StyleSheet, View } from 'react-native';
 import { Photo } from '../photos/photo.tsx';
-import { useName } from '../ui/avatar.tsx';
+import { useName } from '../account/avatar.tsx';
 import { Button, Label } from '../ui/controls.tsx';
 import { describeReason } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';

@@ -5,7 +5,7 @@ import type { MessageTarget } from '@parley/sdk/react-native';
 import { useEffect, useMemo, useState } from 'react';
 import { View } from 'react-native';
 import { useSession } from '../account/session-context.ts';
-import { Avatar, useName } from '../ui/avatar.tsx';
+import { Avatar, useName } from '../account/avatar.tsx';
 import { Button, openLink } from '../ui/controls.tsx';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';

@@ -4,7 +4,7 @@ import { useDraft } from '@parley/sdk/react';
 import { useState } from 'react';
 import { Image, Platform, StyleSheet, TextInput, View } from 'react-native';
 import { type PickedPhoto, pickPhoto } from '../photos/pick-photo.ts';
-import { useName } from '../ui/avatar.tsx';
+import { useName } from '../account/avatar.tsx';
 import { IconButton } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { Banner } from '../ui/screen.tsx';

@@ -1,6 +1,6 @@
 /** Centered lines between messages: dates, and changes to the conversation. */
 import type { ServiceRow } from '@parley/sdk';
-import { useName } from '../ui/avatar.tsx';
+import { useName } from '../account/avatar.tsx';
 import { Label } from '../ui/controls.tsx';
 
 const MEMBER_CHANGES = {

@@ -6,7 +6,7 @@ import { FlatList, Pressable, StyleSheet, TextInput, View } from 'react-native';
 import { summarize } from '../chat/content.ts';
 import { Receipt } from '../chat/receipt.tsx';
 import { Line } from '../chat/service-line.tsx';
-import { Avatar, useName } from '../ui/avatar.tsx';
+import { Avatar, useName } from '../account/avatar.tsx';
 import { IconButton, Label } from '../ui/controls.tsx';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';

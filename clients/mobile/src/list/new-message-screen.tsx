@@ -3,7 +3,7 @@ import type { User } from '@parley/sdk';
 import { useClient, useConnection } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
 import { FlatList, Pressable, View } from 'react-native';
-import { Avatar, getName } from '../ui/avatar.tsx';
+import { Avatar, getName } from '../account/avatar.tsx';
 import { Field, Label } from '../ui/controls.tsx';
 import { describeError } from '../ui/errors.ts';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';

@@ -15,11 +15,12 @@ import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { useToast } from '../ui/toasts.tsx';
 import { describeFileError } from './file-error.ts';
 import { strings } from '../i18n/strings.ts';
-import { getFileKind, getPreviewKind, formatSize } from './file-kind.ts';
+import { getFileKind, getPreviewKind } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
 import { useHost } from '../ui/host.ts';
 import { useAction } from '../ui/use-action.ts';
+import { formatSize } from '../text/file-size.ts';
 
 interface AttachmentsProps {
   readonly row: MessageRow;

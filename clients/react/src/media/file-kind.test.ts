@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
-import { getFileKind, formatDuration, describeFiles, formatSize } from './file-kind.ts';
+import { getFileKind, formatDuration, describeFiles } from './file-kind.ts';
 import { enChat } from '../i18n/en-chat.ts';
 import { addEnglish } from '../i18n/strings.ts';
+import { formatSize } from '../text/file-size.ts';
 
 describe('file descriptions', () => {
   before(() => addEnglish(enChat));

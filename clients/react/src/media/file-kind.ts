@@ -39,15 +39,6 @@ export function describeFiles(content: TextMessage | undefined): string {
   return (content?.attachments ?? []).map(describeFile).join(', ');
 }
 
-/** Formats a human-readable size, such as 640 B, 48 kB or 2.1 MB. */
-export function formatSize(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB'];
-  const step = bytes < 1000 ? 0 : Math.min(3, Math.floor(Math.log10(bytes) / 3));
-  const value = bytes / 1000 ** step;
-  const digits = step > 0 && value < 10 ? 1 : 0;
-  return `${value.toLocaleString(undefined, { maximumFractionDigits: digits })} ${units[step]}`;
-}
-
 export function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;

@@ -5,9 +5,10 @@ import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeFileError } from './file-error.ts';
 import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
-import { formatSize, getPreviewKind } from './file-kind.ts';
+import { getPreviewKind } from './file-kind.ts';
 import { useHost } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
+import { formatSize } from '../text/file-size.ts';
 import './file-preview.css';
 
 interface FilePreviewProps {

@@ -3,8 +3,9 @@ import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { getCameraKind, getFileKind, formatSize } from './file-kind.ts';
+import { getCameraKind, getFileKind } from './file-kind.ts';
 import type { StagedFile, StagedFiles } from './staged-files.ts';
+import { formatSize } from '../text/file-size.ts';
 
 export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
   const files = useStore(staged);

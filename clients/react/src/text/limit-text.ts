@@ -1,8 +1,8 @@
 /** Explains a rejection by spam protection, a channel restriction or an upload limit. */
 import { getLocale, strings } from '../i18n/strings.ts';
-import { formatSize } from '../media/file-kind.ts';
 import { describeError, getMetadata, getReason } from './reason-text.ts';
 import { createTimeFormatter } from './times.ts';
+import { formatSize } from './file-size.ts';
 
 const MINUTE_MS = 60_000;
 

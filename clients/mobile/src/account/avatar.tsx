@@ -2,7 +2,7 @@
 import type { User } from '@parley/sdk';
 import { usePerson } from '@parley/sdk/react';
 import { Image, StyleSheet, Text, View } from 'react-native';
-import { useSession } from '../account/session-context.ts';
+import { useSession } from './session-context.ts';
 
 interface AvatarProps {
   readonly id: string;
