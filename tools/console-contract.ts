@@ -1,8 +1,8 @@
-/** Generates the types of the admin.v1 responses for the admin console, in the JSON form that proto/codec.ts writes. */
-import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
+/** Generates the types of the admin.v1 calls for the admin console, in the JSON form that proto/codec.ts writes. */
 import { AdminService } from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import { renderJsonTypes } from './json-types.ts';
 
-/** JSON omits default values, so a field is optional unless it is listed here as one that the server always sets. */
+/** The fields that the server always sets. */
 const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   Application: ['name', 'etag'],
   ApplicationResponse: ['application'],
@@ -66,49 +66,10 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 
 export function generateConsoleContract(): string {
   const { methods } = AdminService;
-  const messages = new Set(methods.map(({ output }) => output));
-  // The loop also visits the messages that it adds.
-  for (const { fields } of messages)
-    for (const { message } of fields) if (message !== undefined) messages.add(message);
-  checkNames([...messages]);
+  const responses = methods.map(({ name, output }) => [name, output] as const);
+  const requests = methods.map(({ name, input }) => [name, input] as const);
   return `/** Generated from proto/parley/admin/v1 by \`npm run generate\`; do not edit. An absent field has its default value. */
 
-export interface AdminResponses {
-${methods.map(({ name, output }) => `  readonly ${name}: ${output.name};\n`).join('')}}
-
-${[...messages].map(renderMessage).join('\n')}`;
-}
-
-function checkNames(messages: readonly DescMessage[]): void {
-  const known = new Set(
-    messages.flatMap(({ name, fields }) => fields.map(({ jsonName }) => `${name}.${jsonName}`)),
-  );
-  const required = Object.entries(REQUIRED).flatMap(([name, fields]) =>
-    fields.map((field) => `${name}.${field}`),
-  );
-  const unknown = [...required, ...Object.keys(VALUES)].filter((name) => !known.has(name));
-  if (unknown.length > 0)
-    throw new Error(`no response has ${unknown.join(', ')}: update tools/console-contract.ts`);
-}
-
-/** Unlike interfaces, type aliases do not merge if two packages use the same name. */
-function renderMessage({ name, fields }: DescMessage): string {
-  if (fields.length === 0) return `export type ${name} = object;\n`;
-  const rows = fields.map((field) => {
-    const optional = REQUIRED[name]?.includes(field.jsonName) === true ? '' : '?';
-    const item = renderType(field);
-    return `  readonly ${field.jsonName}${optional}: ${field.fieldKind === 'list' ? `readonly ${item}[]` : item};\n`;
-  });
-  return `export type ${name} = {\n${rows.join('')}};\n`;
-}
-
-function renderType(field: DescField): string {
-  const path = `${field.parent.name}.${field.jsonName}`;
-  const isWellKnown = field.message?.typeName.startsWith('google.') === true;
-  if (field.fieldKind === 'map' || field.enum !== undefined || isWellKnown)
-    throw new Error(`${path} has an unsupported type: add it to tools/console-contract.ts`);
-  if (field.message !== undefined) return field.message.name;
-  if (field.scalar === ScalarType.BOOL) return 'boolean';
-  if (field.scalar !== ScalarType.STRING && field.scalar !== ScalarType.BYTES) return 'number';
-  return VALUES[path]?.map((value) => `'${value}'`).join(' | ') ?? 'string';
+${renderJsonTypes('AdminResponses', responses, { required: REQUIRED, values: VALUES })}
+${renderJsonTypes('AdminRequests', requests, { isInput: true })}`;
 }

@@ -1,4 +1,4 @@
-/** Generates proto/methods.ts and proto/queries.ts, which list the methods and the store queries with their types. */
+/** Generates the server's and the SDK's lists of the methods and the store queries with their types. */
 import { readdirSync } from 'node:fs';
 import {
   getOption,
@@ -10,6 +10,7 @@ import {
 import { QUERY } from '../core/query.ts';
 import { scope } from '../proto/gen/parley/v1/options_pb.ts';
 import { getMethodName } from '../proto/method-name.ts';
+import { renderJsonTypes } from './json-types.ts';
 
 const HEADER = '/** Generated from the .proto files by `npm run generate`; do not edit. */';
 
@@ -19,6 +20,7 @@ export async function generateMethodModules(): Promise<Map<string, string>> {
   return new Map([
     ['proto/methods.ts', renderMethods(files.flatMap((file) => file.services))],
     ['proto/queries.ts', renderQueries(files)],
+    ['clients/sdk/src/protocol/methods.ts', renderSdkMethods(files)],
   ]);
 }
 
@@ -58,6 +60,22 @@ export const SERVICES: readonly DescService[] = [
 ${list.join('\n')}
 ];
 `;
+}
+
+function renderSdkMethods(files: readonly DescFile[]): string {
+  const list = (side: 'input' | 'output') =>
+    files
+      .flatMap((file) => file.services)
+      .flatMap((service) => service.methods)
+      .filter((method) => getGroup(method) === 'ClientMethods')
+      .map((method) => [`'${getMethodName(method)}'`, method[side]] as const);
+  const imported = ['Member', 'Message', 'User'];
+  const required = { Reactor: ['userId', 'emojis'], AccountKeys: ['userId'] };
+  return `${HEADER}
+import type { ${imported.join(', ')} } from './contract.ts';
+
+${renderJsonTypes('MethodRequests', list('input'), { isInput: true })}
+${renderJsonTypes('MethodResponses', list('output'), { imported, required })}`;
 }
 
 function getGroup({ parent: { typeName }, methodKind }: DescMethod): string {

@@ -1,5 +1,5 @@
 /** Reports what the server's settings deny the user, so that its controls can be hidden. The server enforces them. */
-import type { Client } from '@parley/sdk';
+import { callMethod, type Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
 
@@ -16,7 +16,7 @@ export function useRestrictions(isNeeded: boolean): Restrictions {
   const [, setLoaded] = useState<Restrictions>();
   useEffect(() => {
     if (!isNeeded) return;
-    client.call<Restrictions>('Users.GetPermissions', {}).then(
+    callMethod(client, 'Users.GetPermissions', {}).then(
       (loaded) => {
         latest.set(client, loaded);
         setLoaded(loaded);

@@ -1,5 +1,5 @@
 /** The notices above the composer. They load after the first paint. */
-import type { Conversation, ScheduledItem, User } from '@parley/sdk';
+import { callMethod, type Conversation, type ScheduledItem, type User } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
@@ -45,8 +45,7 @@ function useIsUnclaimed(peer: User | undefined): boolean {
   const isOnline = getAvailability(useUserPresence(peer?.userId)) !== undefined;
   const userId = peer && !peer.lastSeenTimeMs && !peer.externalId && !isOnline && peer.userId;
   const load = useCallback(
-    async () =>
-      userId && (await client.call<{ unclaimed?: boolean }>('Users.Get', { userId })).unclaimed,
+    async () => userId && (await callMethod(client, 'Users.Get', { userId })).unclaimed,
     [client, userId],
   );
   return useLiveRequest(load).value === true;

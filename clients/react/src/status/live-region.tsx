@@ -22,7 +22,7 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
     const off = client.on('message', ({ conversationId: id, row }) => {
       const isOpen = id === conversationId;
       const other = !isOpen && includesDms ? client.conversation(id).info.get() : undefined;
-      if (!isOpen && (other?.peer !== row.sender || other.muted)) return;
+      if (!isOpen && (other?.peer !== row.sender || other.notify !== 'all')) return;
       const user = client.people.get(row.sender).get();
       announcer.enqueue(
         `${getDisplayName(user) || strings.someone}: ${isOpen ? getSpokenText(row, client) : strings.newMessages(1)}`,

@@ -1,9 +1,10 @@
 /** Names the users behind a reaction while it is hovered or focused. */
-import type { MessageRow, Reactor } from '@parley/sdk';
+import { callMethod, type MessageRow } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useId, useState } from 'react';
+import { type ReactNode, useCallback, useEffect, useId } from 'react';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
+import { useRequest } from '../ui/use-request.ts';
 
 interface ReactionTooltipProps {
   readonly conversationId: string;
@@ -28,17 +29,18 @@ export function ReactionTooltip({
   const client = useClient();
   const myId = useMe().userId;
   const id = useId();
-  const [reactors, setReactors] = useState<readonly Reactor[]>();
-  useEffect(() => {
-    const request = { conversationId, sequence, emoji, pageSize: NAMES_MAX };
-    const timer = setTimeout(() => {
-      client.call<{ reactors?: Reactor[] }>('Messages.ListReactions', request).then(
-        (page) => setReactors(page.reactors ?? []),
-        () => setReactors(undefined),
-      );
-    }, DELAY_MS);
-    return () => clearTimeout(timer);
-  }, [client, conversationId, sequence, emoji, count]);
+  const load = useCallback(
+    () =>
+      callMethod(client, 'Messages.ListReactions', {
+        conversationId,
+        sequence,
+        emoji,
+        pageSize: NAMES_MAX,
+      }).then((page) => page.reactors ?? []),
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- a new count means new names
+    [client, conversationId, sequence, emoji, count],
+  );
+  const reactors = useRequest(load, DELAY_MS).value;
   useEffect(() => {
     anchor.setAttribute('aria-describedby', id);
     return () => anchor.removeAttribute('aria-describedby');

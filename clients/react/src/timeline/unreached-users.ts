@@ -1,5 +1,12 @@
 /** Finds the users whom a message mentions but did not notify. */
-import { type Client, type Conversation, listUserGroups, type Text, type User } from '@parley/sdk';
+import {
+  callMethod,
+  type Client,
+  type Conversation,
+  listUserGroups,
+  type Text,
+  type User,
+} from '@parley/sdk';
 import { foldName, parseMarkup, toMarkup } from '@parley/sdk/markup';
 import { searchEveryone } from '../people/search-everyone.ts';
 
@@ -58,7 +65,7 @@ export async function findUnreached(
 
   ids.delete(client.me.get().userId);
   const { users = [] } =
-    ids.size === 0 ? {} : await client.call<{ users?: User[] }>('Users.Search', { ids: [...ids] });
+    ids.size === 0 ? {} : await callMethod(client, 'Users.Search', { ids: [...ids] });
   const nonMembers = await findNonMembers(client, conversation, [...ids]);
   const isAbsent = ({ userId, disabled }: User): boolean => disabled || nonMembers.includes(userId);
   return {
@@ -81,10 +88,11 @@ async function findNonMembers(
   const nonMembers = new Set(candidates);
   for (let at = 0; at < candidates.length; at += IDS_MAX) {
     const userIds = candidates.slice(at, at + IDS_MAX);
-    const { members = [] } = await client.call<{ members?: { userId: string }[] }>(
-      'Conversations.ListMembers',
-      { conversationId: id, pageSize: userIds.length, userIds },
-    );
+    const { members = [] } = await callMethod(client, 'Conversations.ListMembers', {
+      conversationId: id,
+      pageSize: userIds.length,
+      userIds,
+    });
     // A node that has not been upgraded ignores `userIds`.
     if (members.some(({ userId }) => !userIds.includes(userId))) return [];
     for (const { userId } of members) nonMembers.delete(userId);

@@ -1,7 +1,23 @@
+import type { MethodRequests, MethodResponses } from '../protocol/methods.ts';
+
+/** A method's name with a request that fits its schema. */
+export type MethodCall = {
+  [M in keyof MethodRequests]: [method: M, request: MethodRequests[M]];
+}[keyof MethodRequests];
+
 /** Calls server methods over the live connection. */
 export interface ServerCalls {
   isReady(): boolean;
-  call<T>(method: string, request: unknown): Promise<T>;
+  call<T>(...call: MethodCall): Promise<T>;
   /** Like `call`, but waits for a connection first. Use it for user-initiated requests. */
-  callWhenReady<T>(method: string, request: unknown): Promise<T>;
+  callWhenReady<T>(...call: MethodCall): Promise<T>;
+}
+
+/** Like `client.call`, but the method, request and response get their types from the API's schema. */
+export function callMethod<M extends keyof MethodRequests>(
+  client: { call<T>(method: string, request: object): Promise<T> },
+  method: M,
+  request: MethodRequests[M],
+): Promise<MethodResponses[M]> {
+  return client.call(method, request);
 }

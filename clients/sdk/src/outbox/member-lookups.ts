@@ -18,7 +18,7 @@ export async function fetchMatches(
 ): Promise<readonly Match[] | undefined> {
   const texts = listLookups(text)
     .slice(0, LOOKUPS_MAX)
-    .map(({ offset = 0 }) => /.{0,60}/u.exec(text.body.slice(offset + 1))?.[0]);
+    .map(({ offset = 0 }) => /.{0,60}/u.exec(text.body.slice(offset + 1))?.[0] ?? '');
   const request = { conversationId, texts };
   return (await server.call<{ mentions?: Match[] }>('Conversations.ResolveMentions', request))
     .mentions;

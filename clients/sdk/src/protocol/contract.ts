@@ -230,6 +230,8 @@ export type CustomData = Readonly<Record<string, unknown>>;
 
 export interface User {
   readonly userId: UserId;
+  /** True for an imported user who has not signed in yet. Only `Users.Get` returns it. */
+  readonly unclaimed?: boolean;
   /** `deleted` means that the account no longer exists, although its messages may remain. */
   readonly kind?: 'person' | 'bot' | 'guest' | 'service' | 'deleted';
   readonly username?: string;

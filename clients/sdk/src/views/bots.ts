@@ -16,45 +16,49 @@ interface WebhookResponse extends Omit<Webhook, 'url'> {
 
 export class LiveBots implements Bots {
   readonly #context: BotsContext;
-  readonly #conversationId: ConversationId;
+  readonly #target: { readonly conversationId: ConversationId };
 
   constructor(context: BotsContext, conversationId: ConversationId) {
     this.#context = context;
-    this.#conversationId = conversationId;
+    this.#target = { conversationId };
   }
 
   async press(sequence: Sequence, buttonId: string): Promise<void> {
-    await this.#request('Bots.Press', { sequence, buttonId, requestId: this.#createId() });
+    await this.#context.callWhenReady('Bots.Press', {
+      ...this.#target,
+      sequence,
+      buttonId,
+      requestId: this.#createId(),
+    });
   }
 
   async run(userId: UserId, text: string): Promise<void> {
-    await this.#request('Bots.Run', { userId, text, requestId: this.#createId() });
+    await this.#context.callWhenReady('Bots.Run', {
+      ...this.#target,
+      userId,
+      text,
+      requestId: this.#createId(),
+    });
   }
 
   async webhooks(): Promise<readonly Webhook[]> {
-    const { hooks = [] } = await this.#request<{ hooks?: readonly Webhook[] }>(
+    const { hooks = [] } = await this.#context.callWhenReady<{ hooks?: readonly Webhook[] }>(
       'Bots.ListHooks',
-      {},
+      { ...this.#target },
     );
     return hooks;
   }
 
   async createWebhook(name: string): Promise<Webhook> {
-    const { path = '', ...hook } = await this.#request<WebhookResponse>('Bots.CreateHook', {
-      name,
-    });
+    const { path = '', ...hook } = await this.#context.callWhenReady<WebhookResponse>(
+      'Bots.CreateHook',
+      { ...this.#target, name },
+    );
     return { ...hook, url: `${this.#context.url.replace(/\/$/, '')}${path}` };
   }
 
   async revokeWebhook(hookId: UserId): Promise<void> {
-    await this.#request('Bots.RevokeHook', { hookId });
-  }
-
-  #request<T>(method: string, request: object): Promise<T> {
-    return this.#context.callWhenReady<T>(method, {
-      conversationId: this.#conversationId,
-      ...request,
-    });
+    await this.#context.callWhenReady('Bots.RevokeHook', { ...this.#target, hookId });
   }
 
   #createId(): string {

@@ -7,7 +7,7 @@ import { createContext, useCallback, useContext, useEffect, useRef, useState } f
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { adminStrings } from './admin-strings.ts';
-import type { AdminResponses } from './contract.ts';
+import type { AdminRequests, AdminResponses } from './contract.ts';
 
 export type AdminMethod = keyof AdminResponses;
 
@@ -39,7 +39,10 @@ export class AdminClient {
     this.#reauthenticate = signInAgain;
   }
 
-  async call<M extends AdminMethod>(method: M, request: object = {}): Promise<AdminResponses[M]> {
+  async call<M extends AdminMethod>(
+    method: M,
+    request: AdminRequests[M] = {},
+  ): Promise<AdminResponses[M]> {
     try {
       return await this.#call(method, request, 'start');
     } catch (error) {
@@ -112,7 +115,7 @@ export const ALWAYS = (): boolean => true;
  */
 export function useQuery<M extends AdminMethod>(
   method: M,
-  request: object | undefined = {},
+  request: AdminRequests[M] = {},
   mayChange?: (answer: AdminResponses[M]) => boolean,
 ): QueryResult<AdminResponses[M]> {
   const operator = useAdmin();

@@ -1537,3 +1537,1203 @@ export type FeatureRule = {
   readonly conversationType?: string;
   readonly features?: readonly string[];
 };
+
+export interface AdminRequests {
+  readonly GetStatus: GetStatusRequestInput;
+  readonly GetCluster: GetClusterRequestInput;
+  readonly GetNode: GetNodeRequestInput;
+  readonly GetFeatureLevel: GetFeatureLevelRequestInput;
+  readonly ListTroubles: ListTroublesRequestInput;
+  readonly CheckServices: CheckServicesRequestInput;
+  readonly CheckHealth: CheckHealthRequestInput;
+  readonly GetNodeHealth: GetNodeHealthRequestInput;
+  readonly CheckFiles: CheckFilesRequestInput;
+  readonly ListLosses: ListLossesRequestInput;
+  readonly AcceptLosses: AcceptLossesRequestInput;
+  readonly ReadStoreProbe: ReadStoreProbeRequestInput;
+  readonly ProbeDependencies: ProbeDependenciesRequestInput;
+  readonly ListSlowNodes: ListSlowNodesRequestInput;
+  readonly DrainNode: DrainNodeRequestInput;
+  readonly UndrainNode: UndrainNodeRequestInput;
+  readonly TransferShard: TransferShardRequestInput;
+  readonly SplitShards: SplitShardsRequestInput;
+  readonly StepSplit: StepSplitRequestInput;
+  readonly GetLogs: GetLogsRequestInput;
+  readonly MoveLogs: MoveLogsRequestInput;
+  readonly StepLogMove: StepLogMoveRequestInput;
+  readonly AddNode: AddNodeRequestInput;
+  readonly DecommissionNode: DecommissionNodeRequestInput;
+  readonly SyncClusterMap: SyncClusterMapRequestInput;
+  readonly RemoveNode: RemoveNodeRequestInput;
+  readonly ListUsers: ListUsersRequestInput;
+  readonly GetUser: GetUserRequestInput;
+  readonly ResetPassword: ResetPasswordRequestInput;
+  readonly DisableUser: DisableUserRequestInput;
+  readonly ListDependents: ListDependentsRequestInput;
+  readonly EnableUser: EnableUserRequestInput;
+  readonly SetUserRole: SetUserRoleRequestInput;
+  readonly CreateUser: CreateUserRequestInput;
+  readonly GetQuota: GetQuotaRequestInput;
+  readonly SetQuota: SetQuotaRequestInput;
+  readonly ListSessions: ListSessionsRequestInput;
+  readonly EndSessions: EndSessionsRequestInput;
+  readonly CreateInvite: CreateInviteRequestInput;
+  readonly ListInvites: ListInvitesRequestInput;
+  readonly RevokeInvite: RevokeInviteRequestInput;
+  readonly CreateApplication: ApplicationRequestInput;
+  readonly ListApplications: ListApplicationsRequestInput;
+  readonly GetApplication: ApplicationRequestInput;
+  readonly UpdateApplication: UpdateApplicationRequestInput;
+  readonly AdmitStaff: StaffRequestInput;
+  readonly DismissStaff: StaffRequestInput;
+  readonly TightenApplication: TightenApplicationRequestInput;
+  readonly DeleteApplication: ApplicationRequestInput;
+  readonly CreateToken: CreateTokenRequestInput;
+  readonly ListTokens: ListTokensRequestInput;
+  readonly RevokeToken: RevokeTokenRequestInput;
+  readonly RotateSigningKey: RotateSigningKeyRequestInput;
+  readonly AddBot: AddBotRequestInput;
+  readonly ListBots: ListBotsRequestInput;
+  readonly RemoveBot: RemoveBotRequestInput;
+  readonly CreateBotToken: CreateBotTokenRequestInput;
+  readonly SetBotUrl: SetBotUrlRequestInput;
+  readonly ListReports: ListReportsRequestInput;
+  readonly GetReport: GetReportRequestInput;
+  readonly CloseReport: CloseReportRequestInput;
+  readonly GetProjections: GetProjectionsRequestInput;
+  readonly RebuildProjections: RebuildProjectionsRequestInput;
+  readonly GetSearch: GetSearchRequestInput;
+  readonly RebuildSearch: RebuildSearchRequestInput;
+  readonly AddWebhook: AddWebhookRequestInput;
+  readonly ListWebhooks: ListWebhooksRequestInput;
+  readonly RemoveWebhook: RemoveWebhookRequestInput;
+  readonly TestWebhook: TestWebhookRequestInput;
+  readonly RotateWebhook: RotateWebhookRequestInput;
+  readonly ResumeWebhook: ResumeWebhookRequestInput;
+  readonly ListWebhookDeliveries: ListWebhookDeliveriesRequestInput;
+  readonly ReplayWebhook: ReplayWebhookRequestInput;
+  readonly TracePush: TracePushRequestInput;
+  readonly TestApplicationPush: TestApplicationPushRequestInput;
+  readonly FindDevices: FindDevicesRequestInput;
+  readonly TraceMessage: TraceMessageRequestInput;
+  readonly FindHops: FindHopsRequestInput;
+  readonly CreateImportJob: CreateImportJobRequestInput;
+  readonly GetImportJob: GetImportJobRequestInput;
+  readonly CreateImportPartLink: CreateImportPartLinkRequestInput;
+  readonly CheckImportJob: CheckImportJobRequestInput;
+  readonly StartImportJob: StartImportJobRequestInput;
+  readonly CancelImportJob: CancelImportJobRequestInput;
+  readonly ImportPeople: ImportPeopleRequestInput;
+  readonly ImportConversation: ImportConversationRequestInput;
+  readonly ImportRows: ImportRowsRequestInput;
+  readonly ImportFile: ImportFileRequestInput;
+  readonly ImportItems: ImportItemsRequestInput;
+  readonly EndImport: EndImportRequestInput;
+  readonly MatchImportedPeople: MatchImportedPeopleRequestInput;
+  readonly GetImportedGroup: GetImportedGroupRequestInput;
+  readonly NarrowImportedGroup: NarrowImportedGroupRequestInput;
+  readonly CreateClaims: CreateClaimsRequestInput;
+  readonly ListClaims: ListClaimsRequestInput;
+  readonly MailClaims: MailClaimsRequestInput;
+  readonly QueueClaims: QueueClaimsRequestInput;
+  readonly ConfirmClaims: ConfirmClaimsRequestInput;
+  readonly RevokeClaim: RevokeClaimRequestInput;
+  readonly SetClaimEmail: SetClaimEmailRequestInput;
+  readonly EraseUser: EraseUserRequestInput;
+  readonly PreviewSpammerRemoval: PreviewSpammerRemovalRequestInput;
+  readonly RemoveSpammer: RemoveSpammerRequestInput;
+  readonly GetErasure: GetErasureRequestInput;
+  readonly ListErasures: ListErasuresRequestInput;
+  readonly KeepMessages: KeepMessagesRequestInput;
+  readonly AddHold: AddHoldRequestInput;
+  readonly ListHolds: ListHoldsRequestInput;
+  readonly RemoveHold: RemoveHoldRequestInput;
+  readonly ListQuarantines: ListQuarantinesRequestInput;
+  readonly ReleaseQuarantine: ReleaseQuarantineRequestInput;
+  readonly StartExport: StartExportRequestInput;
+  readonly ReadExport: ReadExportRequestInput;
+  readonly ListUserGroups: ListUserGroupsRequestInput;
+  readonly GetUserGroup: GetUserGroupRequestInput;
+  readonly CreateUserGroup: CreateUserGroupRequestInput;
+  readonly UpdateUserGroup: UpdateUserGroupRequestInput;
+  readonly DeleteUserGroup: DeleteUserGroupRequestInput;
+  readonly ListGroups: ListGroupsRequestInput;
+  readonly GetGroup: GetGroupRequestInput;
+  readonly RemoveGroupMember: RemoveGroupMemberRequestInput;
+  readonly SetGroupRole: SetGroupRoleRequestInput;
+  readonly CloseGroup: CloseGroupRequestInput;
+  readonly RemoveMessage: RemoveMessageRequestInput;
+  readonly GetSignIn: GetSignInRequestInput;
+  readonly RemoveFactors: RemoveFactorsRequestInput;
+  readonly UnlinkUser: UnlinkUserRequestInput;
+  readonly MailInvites: MailInvitesRequestInput;
+  readonly ListSignups: ListSignupsRequestInput;
+  readonly ApproveSignup: ApproveSignupRequestInput;
+  readonly RejectSignups: RejectSignupsRequestInput;
+  readonly ListAudit: ListAuditRequestInput;
+  readonly VerifyAudit: VerifyAuditRequestInput;
+  readonly ListSettings: ListSettingsRequestInput;
+  readonly SetSettings: SetSettingsRequestInput;
+  readonly UpdateWorkspace: UpdateWorkspaceRequestInput;
+  readonly GetUsage: GetUsageRequestInput;
+  readonly ListBackups: ListBackupsRequestInput;
+  readonly StartBackup: StartBackupRequestInput;
+  readonly StartBackupAt: StartBackupAtRequestInput;
+  readonly GetBackupWork: GetBackupWorkRequestInput;
+  readonly GetBackupStatus: GetBackupStatusRequestInput;
+  readonly StepBackup: StepBackupRequestInput;
+  readonly HoldData: HoldDataRequestInput;
+  readonly ReleaseData: ReleaseDataRequestInput;
+  readonly ListConversationIds: ListConversationIdsRequestInput;
+  readonly SumMessages: SumMessagesRequestInput;
+}
+
+type GetStatusRequestInput = object;
+
+type GetClusterRequestInput = object;
+
+type GetNodeRequestInput = object;
+
+type GetFeatureLevelRequestInput = object;
+
+type ListTroublesRequestInput = {
+  readonly own?: boolean | undefined;
+};
+
+type CheckServicesRequestInput = {
+  readonly own?: boolean | undefined;
+};
+
+type CheckHealthRequestInput = {
+  readonly routine?: boolean | undefined;
+  readonly ageMsMax?: number | undefined;
+};
+
+type GetNodeHealthRequestInput = {
+  readonly routine?: boolean | undefined;
+};
+
+type CheckFilesRequestInput = {
+  readonly node?: number | undefined;
+  readonly after?: string | undefined;
+};
+
+type ListLossesRequestInput = {
+  readonly peers?: readonly number[] | undefined;
+  readonly routine?: boolean | undefined;
+};
+
+type AcceptLossesRequestInput = {
+  readonly lossIds?: readonly string[] | undefined;
+  readonly mediaIds?: readonly string[] | undefined;
+};
+
+type ReadStoreProbeRequestInput = {
+  readonly store?: string | undefined;
+  readonly value?: string | undefined;
+};
+
+type ProbeDependenciesRequestInput = object;
+
+type ListSlowNodesRequestInput = object;
+
+type DrainNodeRequestInput = {
+  readonly node?: number | undefined;
+};
+
+type UndrainNodeRequestInput = {
+  readonly node?: number | undefined;
+};
+
+type TransferShardRequestInput = {
+  readonly shard?: number | undefined;
+  readonly node?: number | undefined;
+};
+
+type SplitShardsRequestInput = {
+  readonly shards?: number | undefined;
+};
+
+type StepSplitRequestInput = {
+  readonly shards?: number | undefined;
+  readonly begin?: boolean | undefined;
+};
+
+type GetLogsRequestInput = {
+  readonly own?: boolean | undefined;
+};
+
+type MoveLogsRequestInput = {
+  readonly url?: string | undefined;
+};
+
+type StepLogMoveRequestInput = {
+  readonly url?: string | undefined;
+  readonly check?: boolean | undefined;
+};
+
+type AddNodeRequestInput = {
+  readonly address?: string | undefined;
+  readonly gateway?: boolean | undefined;
+  readonly region?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly host?: string | undefined;
+};
+
+type DecommissionNodeRequestInput = {
+  readonly node?: number | undefined;
+  readonly cancel?: boolean | undefined;
+};
+
+type SyncClusterMapRequestInput = {
+  readonly change?: string | undefined;
+};
+
+type RemoveNodeRequestInput = {
+  readonly node?: number | undefined;
+};
+
+type ListUsersRequestInput = {
+  readonly search?: string | undefined;
+  readonly disabledOnly?: boolean | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  readonly unclaimedOnly?: boolean | undefined;
+  readonly sortByName?: boolean | undefined;
+};
+
+type GetUserRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type ResetPasswordRequestInput = {
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+};
+
+type DisableUserRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type ListDependentsRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type EnableUserRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type SetUserRoleRequestInput = {
+  readonly user?: string | undefined;
+  readonly role?: string | undefined;
+};
+
+type CreateUserRequestInput = {
+  readonly username?: string | undefined;
+  readonly displayName?: string | undefined;
+};
+
+type GetQuotaRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type SetQuotaRequestInput = {
+  readonly user?: string | undefined;
+  readonly size?: string | undefined;
+};
+
+type ListSessionsRequestInput = {
+  readonly user?: string | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type EndSessionsRequestInput = {
+  readonly sessionId?: string | undefined;
+  readonly user?: string | undefined;
+};
+
+type CreateInviteRequestInput = {
+  readonly uses?: number | undefined;
+  readonly ttlMs?: number | undefined;
+};
+
+type ListInvitesRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  readonly withoutClaims?: boolean | undefined;
+  readonly hasEmail?: boolean | undefined;
+  readonly creator?: string | undefined;
+  readonly openOnly?: boolean | undefined;
+};
+
+type RevokeInviteRequestInput = {
+  readonly invite?: string | undefined;
+};
+
+type ApplicationRequestInput = {
+  readonly name?: string | undefined;
+};
+
+type ListApplicationsRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  readonly search?: string | undefined;
+};
+
+type UpdateApplicationRequestInput = {
+  readonly name?: string | undefined;
+  readonly settings?: ServerUpdateApplicationRequestInput | undefined;
+  readonly requestsPerMinute?: number | undefined;
+  readonly storage?: string | undefined;
+};
+
+type StaffRequestInput = {
+  readonly name?: string | undefined;
+  readonly user?: string | undefined;
+};
+
+type TightenApplicationRequestInput = object;
+
+type CreateTokenRequestInput = {
+  readonly name?: string | undefined;
+  readonly scopes?: readonly string[] | undefined;
+  readonly application?: string | undefined;
+};
+
+type ListTokensRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type RevokeTokenRequestInput = {
+  readonly tokenId?: string | undefined;
+};
+
+type RotateSigningKeyRequestInput = object;
+
+type AddBotRequestInput = {
+  readonly userName?: string | undefined;
+  readonly displayName?: string | undefined;
+};
+
+type ListBotsRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type RemoveBotRequestInput = {
+  readonly bot?: string | undefined;
+};
+
+type CreateBotTokenRequestInput = {
+  readonly bot?: string | undefined;
+  readonly name?: string | undefined;
+  readonly scope?: string | undefined;
+};
+
+type SetBotUrlRequestInput = {
+  readonly bot?: string | undefined;
+  readonly url?: string | undefined;
+};
+
+type ListReportsRequestInput = {
+  readonly includeClosed?: boolean | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type GetReportRequestInput = {
+  readonly reportId?: string | undefined;
+  readonly operator?: string | undefined;
+};
+
+type CloseReportRequestInput = {
+  readonly reportId?: string | undefined;
+  readonly operator?: string | undefined;
+  readonly note?: string | undefined;
+};
+
+type GetProjectionsRequestInput = object;
+
+type RebuildProjectionsRequestInput = object;
+
+type GetSearchRequestInput = object;
+
+type RebuildSearchRequestInput = object;
+
+type AddWebhookRequestInput = {
+  readonly url?: string | undefined;
+  readonly topics?: readonly string[] | undefined;
+  readonly from?: string | undefined;
+  readonly application?: string | undefined;
+};
+
+type ListWebhooksRequestInput = {
+  readonly application?: string | undefined;
+};
+
+type RemoveWebhookRequestInput = {
+  readonly webhookId?: string | undefined;
+};
+
+type TestWebhookRequestInput = {
+  readonly webhookId?: string | undefined;
+};
+
+type RotateWebhookRequestInput = {
+  readonly webhookId?: string | undefined;
+};
+
+type ResumeWebhookRequestInput = {
+  readonly webhookId?: string | undefined;
+};
+
+type ListWebhookDeliveriesRequestInput = {
+  readonly webhookId?: string | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  readonly onlyUntaken?: boolean | undefined;
+};
+
+type ReplayWebhookRequestInput = {
+  readonly webhookId?: string | undefined;
+  readonly eventId?: string | undefined;
+  readonly sinceTimeMs?: number | undefined;
+};
+
+type TracePushRequestInput = {
+  readonly message?: string | undefined;
+};
+
+type TestApplicationPushRequestInput = {
+  readonly name?: string | undefined;
+  readonly user?: string | undefined;
+};
+
+type FindDevicesRequestInput = {
+  readonly users?: string | undefined;
+};
+
+type TraceMessageRequestInput = {
+  readonly message?: string | undefined;
+  readonly user?: string | undefined;
+};
+
+type FindHopsRequestInput = {
+  readonly conversation?: string | undefined;
+  readonly sequence?: number | undefined;
+  readonly fromTimeMs?: number | undefined;
+  readonly throughTimeMs?: number | undefined;
+};
+
+type CreateImportJobRequestInput = {
+  readonly fileName?: string | undefined;
+  readonly sizeBytes?: number | undefined;
+};
+
+type GetImportJobRequestInput = {
+  readonly operator?: string | undefined;
+};
+
+type CreateImportPartLinkRequestInput = {
+  readonly jobId?: string | undefined;
+  readonly number?: number | undefined;
+  readonly sha256?: string | undefined;
+};
+
+type CheckImportJobRequestInput = {
+  readonly jobId?: string | undefined;
+};
+
+type StartImportJobRequestInput = {
+  readonly jobId?: string | undefined;
+  readonly existing?: string | undefined;
+  readonly ownKey?: string | undefined;
+  readonly replaceEmptyChannels?: boolean | undefined;
+  readonly enableGuests?: boolean | undefined;
+  readonly addAuthors?: boolean | undefined;
+  readonly fetchLinks?: boolean | undefined;
+  readonly slackToken?: string | undefined;
+  readonly operator?: string | undefined;
+  readonly sameSource?: boolean | undefined;
+  readonly unclearAccess?: string | undefined;
+};
+
+type CancelImportJobRequestInput = {
+  readonly jobId?: string | undefined;
+};
+
+type ImportPeopleRequestInput = {
+  readonly source?: string | undefined;
+  readonly people?: readonly ImportedPersonInput[] | undefined;
+  readonly existing?: string | undefined;
+};
+
+type ImportConversationRequestInput = {
+  readonly source?: string | undefined;
+  readonly key?: string | undefined;
+  readonly kind?: string | undefined;
+  readonly name?: string | undefined;
+  readonly description?: string | undefined;
+  readonly members?: readonly ImportedMemberInput[] | undefined;
+  readonly creatorUserId?: string | undefined;
+  readonly timeMs?: number | undefined;
+  readonly historyFromJoin?: boolean | undefined;
+  readonly sendAdminsOnly?: boolean | undefined;
+  readonly membersCanAdd?: boolean | undefined;
+  readonly slowModeMs?: number | undefined;
+  readonly keepMs?: number | undefined;
+  readonly keptByOperator?: boolean | undefined;
+  readonly channel?: boolean | undefined;
+  readonly topic?: string | undefined;
+  readonly archived?: boolean | undefined;
+  readonly pinAdminsOnly?: boolean | undefined;
+  readonly topicAdminsOnly?: boolean | undefined;
+  readonly groupDm?: boolean | undefined;
+  readonly remindersUserId?: string | undefined;
+};
+
+type ImportRowsRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly directUserIds?: readonly string[] | undefined;
+  readonly rows?: readonly ImportedRowInput[] | undefined;
+  readonly joined?: readonly ImportedMemberInput[] | undefined;
+  readonly source?: string | undefined;
+  readonly key?: string | undefined;
+  readonly restricted?: readonly ImportedRestrictionInput[] | undefined;
+  readonly find?: readonly ImportedMessageInput[] | undefined;
+};
+
+type ImportFileRequestInput = {
+  readonly ownerUserId?: string | undefined;
+  readonly requestId?: string | undefined;
+  readonly name?: string | undefined;
+  readonly mimeType?: string | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly part?: number | undefined;
+  readonly data?: string | undefined;
+};
+
+type ImportItemsRequestInput = {
+  readonly source?: string | undefined;
+  readonly items?: readonly ImportedItemInput[] | undefined;
+};
+
+type EndImportRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly timeMs?: number | undefined;
+  readonly closed?: boolean | undefined;
+  readonly archived?: boolean | undefined;
+  readonly messageTimerMs?: number | undefined;
+  readonly isDefault?: boolean | undefined;
+  readonly groupDm?: boolean | undefined;
+  readonly addsDefault?: boolean | undefined;
+};
+
+type MatchImportedPeopleRequestInput = {
+  readonly source?: string | undefined;
+  readonly people?: readonly ImportedPersonInput[] | undefined;
+  readonly accountsAfter?: string | undefined;
+};
+
+type GetImportedGroupRequestInput = {
+  readonly source?: string | undefined;
+  readonly key?: string | undefined;
+  readonly creatorUserIds?: readonly string[] | undefined;
+  readonly changesAfter?: number | undefined;
+};
+
+type NarrowImportedGroupRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly source?: string | undefined;
+  readonly key?: string | undefined;
+  readonly removeUserIds?: readonly string[] | undefined;
+  readonly leaveUserIds?: readonly string[] | undefined;
+  readonly ownerUserIds?: readonly string[] | undefined;
+  readonly adminUserIds?: readonly string[] | undefined;
+  readonly memberUserIds?: readonly string[] | undefined;
+  readonly guestUserIds?: readonly string[] | undefined;
+  readonly makePrivate?: boolean | undefined;
+  readonly historyFromJoin?: boolean | undefined;
+  readonly addAdminsOnly?: boolean | undefined;
+};
+
+type CreateClaimsRequestInput = {
+  readonly userIds?: readonly string[] | undefined;
+};
+
+type ListClaimsRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type MailClaimsRequestInput = {
+  readonly userIds?: readonly string[] | undefined;
+  readonly resend?: boolean | undefined;
+  readonly language?: string | undefined;
+};
+
+type QueueClaimsRequestInput = {
+  readonly userIds?: readonly string[] | undefined;
+  readonly resend?: boolean | undefined;
+  readonly language?: string | undefined;
+};
+
+type ConfirmClaimsRequestInput = {
+  readonly userIds?: readonly string[] | undefined;
+};
+
+type RevokeClaimRequestInput = {
+  readonly userId?: string | undefined;
+};
+
+type SetClaimEmailRequestInput = {
+  readonly userId?: string | undefined;
+  readonly email?: string | undefined;
+};
+
+type EraseUserRequestInput = {
+  readonly user?: string | undefined;
+  readonly messages?: boolean | undefined;
+  readonly operator?: string | undefined;
+};
+
+type PreviewSpammerRemovalRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type RemoveSpammerRequestInput = {
+  readonly user?: string | undefined;
+  readonly operator?: string | undefined;
+};
+
+type GetErasureRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type ListErasuresRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type KeepMessagesRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly keepMs?: number | undefined;
+};
+
+type AddHoldRequestInput = {
+  readonly of?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly operator?: string | undefined;
+};
+
+type ListHoldsRequestInput = object;
+
+type RemoveHoldRequestInput = {
+  readonly of?: string | undefined;
+  readonly operator?: string | undefined;
+};
+
+type ListQuarantinesRequestInput = object;
+
+type ReleaseQuarantineRequestInput = {
+  readonly id?: string | undefined;
+  readonly discard?: boolean | undefined;
+  readonly force?: boolean | undefined;
+};
+
+type StartExportRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly user?: string | undefined;
+  readonly held?: boolean | undefined;
+};
+
+type ReadExportRequestInput = {
+  readonly exportId?: string | undefined;
+};
+
+type ListUserGroupsRequestInput = object;
+
+type GetUserGroupRequestInput = {
+  readonly userGroupId?: string | undefined;
+};
+
+type CreateUserGroupRequestInput = {
+  readonly handle?: string | undefined;
+  readonly name?: string | undefined;
+  readonly ssoGroup?: string | undefined;
+  readonly userIds?: readonly string[] | undefined;
+  readonly replace?: boolean | undefined;
+};
+
+type UpdateUserGroupRequestInput = {
+  readonly userGroupId?: string | undefined;
+  readonly handle?: string | undefined;
+  readonly name?: string | undefined;
+  readonly ssoGroup?: string | undefined;
+  readonly addUserIds?: readonly string[] | undefined;
+  readonly removeUserIds?: readonly string[] | undefined;
+  readonly removeOthers?: boolean | undefined;
+};
+
+type DeleteUserGroupRequestInput = {
+  readonly userGroupId?: string | undefined;
+};
+
+type ListGroupsRequestInput = {
+  readonly search?: string | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type GetGroupRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly countMessages?: boolean | undefined;
+};
+
+type RemoveGroupMemberRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly userId?: string | undefined;
+};
+
+type SetGroupRoleRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly userId?: string | undefined;
+  readonly role?: string | undefined;
+};
+
+type CloseGroupRequestInput = {
+  readonly conversationId?: string | undefined;
+};
+
+type RemoveMessageRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly sequence?: number | undefined;
+};
+
+type GetSignInRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type RemoveFactorsRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type UnlinkUserRequestInput = {
+  readonly user?: string | undefined;
+};
+
+type MailInvitesRequestInput = {
+  readonly emails?: readonly string[] | undefined;
+  readonly language?: string | undefined;
+  readonly allowPartial?: boolean | undefined;
+  readonly queue?: boolean | undefined;
+  readonly ttlMs?: number | undefined;
+};
+
+type ListSignupsRequestInput = {
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+type ApproveSignupRequestInput = {
+  readonly requestId?: string | undefined;
+};
+
+type RejectSignupsRequestInput = {
+  readonly requestIds?: readonly string[] | undefined;
+};
+
+type ListAuditRequestInput = {
+  readonly by?: string | undefined;
+  readonly about?: string | undefined;
+  readonly act?: string | undefined;
+  readonly sinceTimeMs?: number | undefined;
+  readonly untilTimeMs?: number | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  readonly hideRoutineReads?: boolean | undefined;
+  readonly groupNames?: boolean | undefined;
+};
+
+type VerifyAuditRequestInput = {
+  readonly after?: string | undefined;
+  readonly holds?: string | undefined;
+};
+
+type ListSettingsRequestInput = {
+  readonly setOnly?: boolean | undefined;
+};
+
+type SetSettingsRequestInput = {
+  readonly set?: readonly string[] | undefined;
+  readonly unset?: readonly string[] | undefined;
+};
+
+type UpdateWorkspaceRequestInput = {
+  readonly name?: string | undefined;
+  readonly logo?: string | undefined;
+};
+
+type GetUsageRequestInput = {
+  readonly hours?: number | undefined;
+};
+
+type ListBackupsRequestInput = object;
+
+type StartBackupRequestInput = {
+  readonly test?: boolean | undefined;
+  readonly readAll?: boolean | undefined;
+};
+
+type StartBackupAtRequestInput = {
+  readonly place?: string | undefined;
+  readonly test?: boolean | undefined;
+  readonly readAll?: boolean | undefined;
+};
+
+type GetBackupWorkRequestInput = {
+  readonly workId?: string | undefined;
+};
+
+type GetBackupStatusRequestInput = object;
+
+type StepBackupRequestInput = {
+  readonly node?: number | undefined;
+  readonly token?: string | undefined;
+  readonly step?: string | undefined;
+  readonly data?: string | undefined;
+};
+
+type HoldDataRequestInput = {
+  readonly shards?: readonly number[] | undefined;
+  readonly shardCount?: number | undefined;
+};
+
+type ReleaseDataRequestInput = object;
+
+type ListConversationIdsRequestInput = {
+  readonly shard?: number | undefined;
+  readonly after?: string | undefined;
+};
+
+type SumMessagesRequestInput = {
+  readonly conversations?: string | undefined;
+  readonly through?: readonly number[] | undefined;
+};
+
+type ServerUpdateApplicationRequestInput = {
+  readonly policy?: ServerPolicyInput | undefined;
+  readonly jwt?: ServerJwtSettingsInput | undefined;
+  readonly sendHook?: ServerSendHookSettingsInput | undefined;
+  readonly ifMatch?: string | undefined;
+  readonly disabledFeatures?: ServerDisabledFeaturesInput | undefined;
+  readonly apns?: ServerApnsSettingsInput | undefined;
+  readonly fcm?: ServerFcmSettingsInput | undefined;
+};
+
+type ImportedPersonInput = {
+  readonly key?: string | undefined;
+  readonly username?: string | undefined;
+  readonly displayName?: string | undefined;
+  readonly bot?: boolean | undefined;
+  readonly gone?: boolean | undefined;
+  readonly email?: string | undefined;
+  readonly title?: string | undefined;
+  readonly timeZone?: string | undefined;
+  readonly pictureMediaId?: string | undefined;
+  readonly distinct?: boolean | undefined;
+};
+
+type ImportedMemberInput = {
+  readonly userId?: string | undefined;
+  readonly role?: string | undefined;
+  readonly joinTimeMs?: number | undefined;
+  readonly keepMs?: number | undefined;
+};
+
+type ImportedRowInput = {
+  readonly senderUserId?: string | undefined;
+  readonly clientMessageId?: string | undefined;
+  readonly timeMs?: number | undefined;
+  readonly body?: ContentInput | undefined;
+  readonly target?: string | undefined;
+  readonly targetTimeMs?: number | undefined;
+  readonly inThread?: boolean | undefined;
+  readonly deleted?: boolean | undefined;
+  readonly placeholder?: ImportedMessageInput | undefined;
+};
+
+type ImportedRestrictionInput = {
+  readonly userId?: string | undefined;
+  readonly removed?: boolean | undefined;
+  readonly banned?: boolean | undefined;
+  readonly mutedUntilMs?: number | undefined;
+};
+
+type ImportedMessageInput = {
+  readonly clientMessageId?: string | undefined;
+  readonly timeMs?: number | undefined;
+  readonly senderUserId?: string | undefined;
+};
+
+type ImportedItemInput = {
+  readonly userId?: string | undefined;
+  readonly thread?: UpdateThreadRequestInput | undefined;
+  readonly userData?: PutUserDataRequestInput | undefined;
+  readonly scheduled?: CreateScheduledRequestInput | undefined;
+  readonly emoji?: CreateEmojiRequestInput | undefined;
+  readonly userGroup?: CreateUserGroupRequestInput | undefined;
+};
+
+type ServerPolicyInput = {
+  readonly grants?: readonly ServerGrantInput[] | undefined;
+};
+
+type ServerJwtSettingsInput = {
+  readonly issuer?: string | undefined;
+  readonly audience?: string | undefined;
+  readonly jwksUrl?: string | undefined;
+  readonly key?: string | undefined;
+  readonly secret?: string | undefined;
+  readonly claims?: string | undefined;
+  readonly allowAnonymous?: boolean | undefined;
+  readonly existingUsersOnly?: boolean | undefined;
+};
+
+type ServerSendHookSettingsInput = {
+  readonly url?: string | undefined;
+  readonly secret?: string | undefined;
+  readonly timeoutMs?: number | undefined;
+  readonly onFailure?: string | undefined;
+};
+
+type ServerDisabledFeaturesInput = {
+  readonly rules?: readonly ServerFeatureRuleInput[] | undefined;
+};
+
+type ServerApnsSettingsInput = {
+  readonly topic?: string | undefined;
+  readonly teamId?: string | undefined;
+  readonly keyId?: string | undefined;
+  readonly key?: string | undefined;
+  readonly sandbox?: boolean | undefined;
+};
+
+type ServerFcmSettingsInput = {
+  readonly serviceAccount?: string | undefined;
+  readonly projectId?: string | undefined;
+  readonly clientEmail?: string | undefined;
+};
+
+type ContentInput = {
+  readonly message?: TextMessageInput | undefined;
+  readonly edit?: EditInput | undefined;
+  readonly delete?: DeleteInput | undefined;
+  readonly reaction?: ReactionInput | undefined;
+  readonly pin?: PinInput | undefined;
+  readonly sealed?: SealedInput | undefined;
+  readonly created?: CreatedInput | undefined;
+  readonly member?: MemberChangeInput | undefined;
+  readonly update?: UpdateInput | undefined;
+  readonly trim?: TrimInput | undefined;
+};
+
+type UpdateThreadRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly root?: number | undefined;
+  readonly following?: boolean | undefined;
+  readonly readThrough?: number | undefined;
+};
+
+type PutUserDataRequestInput = {
+  readonly kind?: string | undefined;
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
+  readonly ifRevision?: number | undefined;
+};
+
+type CreateScheduledRequestInput = {
+  readonly requestId?: string | undefined;
+  readonly conversationId?: string | undefined;
+  readonly message?: TextMessageInput | undefined;
+  readonly sequence?: number | undefined;
+  readonly dueTimeMs?: number | undefined;
+};
+
+type CreateEmojiRequestInput = {
+  readonly name?: string | undefined;
+  readonly image?: string | undefined;
+};
+
+type ServerGrantInput = {
+  readonly role?: string | undefined;
+  readonly conversationType?: string | undefined;
+  readonly permissions?: readonly string[] | undefined;
+};
+
+type ServerFeatureRuleInput = {
+  readonly role?: string | undefined;
+  readonly conversationType?: string | undefined;
+  readonly features?: readonly string[] | undefined;
+};
+
+type TextMessageInput = {
+  readonly text?: TextInput | undefined;
+  readonly attachments?: readonly AttachmentInput[] | undefined;
+  readonly replyTo?: number | undefined;
+  readonly forwardOf?: string | undefined;
+  readonly custom?: CustomInput | undefined;
+  readonly fallback?: string | undefined;
+  readonly expireAfterMs?: number | undefined;
+  readonly silent?: boolean | undefined;
+  readonly card?: LinkCardInput | undefined;
+  readonly origin?: OriginInput | undefined;
+  readonly buttons?: readonly ButtonRowInput[] | undefined;
+  readonly event?: BotEventInput | undefined;
+  readonly threadRoot?: number | undefined;
+  readonly threadBroadcast?: boolean | undefined;
+  readonly poll?: PollInput | undefined;
+  readonly forwardUserId?: string | undefined;
+};
+
+type EditInput = {
+  readonly target?: TargetInput | undefined;
+  readonly message?: TextMessageInput | undefined;
+  readonly ifUnedited?: boolean | undefined;
+};
+
+type DeleteInput = {
+  readonly target?: TargetInput | undefined;
+};
+
+type ReactionInput = {
+  readonly target?: TargetInput | undefined;
+  readonly emoji?: string | undefined;
+  readonly op?: string | undefined;
+};
+
+type PinInput = {
+  readonly target?: TargetInput | undefined;
+  readonly op?: string | undefined;
+};
+
+type SealedInput = {
+  readonly scheme?: string | undefined;
+  readonly version?: number | undefined;
+  readonly mlsEpoch?: number | undefined;
+  readonly kind?: string | undefined;
+  readonly ciphertext?: string | undefined;
+  readonly countable?: boolean | undefined;
+  readonly welcome?: string | undefined;
+  readonly previous?: number | undefined;
+  readonly expireAfterMs?: number | undefined;
+  readonly mediaIds?: readonly string[] | undefined;
+  readonly threadRoot?: number | undefined;
+  readonly threadBroadcast?: boolean | undefined;
+};
+
+type CreatedInput = {
+  readonly name?: string | undefined;
+  readonly userIds?: readonly string[] | undefined;
+};
+
+type MemberChangeInput = {
+  readonly userIds?: readonly string[] | undefined;
+  readonly change?: string | undefined;
+  readonly role?: string | undefined;
+  readonly by?: string | undefined;
+};
+
+type UpdateInput = {
+  readonly fields?: readonly string[] | undefined;
+  readonly name?: string | undefined;
+  readonly closed?: boolean | undefined;
+  readonly messageTimerMs?: number | undefined;
+  readonly channel?: boolean | undefined;
+  readonly archived?: boolean | undefined;
+  readonly topic?: string | undefined;
+};
+
+type TrimInput = {
+  readonly from?: number | undefined;
+  readonly through?: number | undefined;
+  readonly deleted?: boolean | undefined;
+};
+
+type TextInput = {
+  readonly body?: string | undefined;
+  readonly entities?: readonly EntityInput[] | undefined;
+};
+
+type AttachmentInput = {
+  readonly mediaId?: string | undefined;
+  readonly name?: string | undefined;
+  readonly width?: number | undefined;
+  readonly height?: number | undefined;
+  readonly preview?: string | undefined;
+  readonly key?: string | undefined;
+  readonly digest?: string | undefined;
+  readonly mimeType?: string | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly durationMs?: number | undefined;
+  readonly waveform?: string | undefined;
+};
+
+type CustomInput = {
+  readonly schema?: string | undefined;
+  readonly data?: string | undefined;
+};
+
+type LinkCardInput = {
+  readonly url?: string | undefined;
+  readonly title?: string | undefined;
+  readonly description?: string | undefined;
+  readonly picture?: AttachmentInput | undefined;
+};
+
+type OriginInput = {
+  readonly timeMs?: number | undefined;
+  readonly sender?: string | undefined;
+};
+
+type ButtonRowInput = {
+  readonly buttons?: readonly ButtonInput[] | undefined;
+};
+
+type BotEventInput = {
+  readonly kind?: string | undefined;
+  readonly userId?: string | undefined;
+  readonly conversationId?: string | undefined;
+  readonly sequence?: number | undefined;
+  readonly buttonId?: string | undefined;
+};
+
+type PollInput = {
+  readonly question?: string | undefined;
+  readonly options?: readonly string[] | undefined;
+  readonly multiple?: boolean | undefined;
+};
+
+type TargetInput = {
+  readonly sequence?: number | undefined;
+  readonly clientSeq?: number | undefined;
+};
+
+type EntityInput = {
+  readonly type?: string | undefined;
+  readonly offset?: number | undefined;
+  readonly length?: number | undefined;
+  readonly userId?: string | undefined;
+  readonly url?: string | undefined;
+  readonly conversationId?: string | undefined;
+  readonly language?: string | undefined;
+  readonly userGroupId?: string | undefined;
+  readonly userIds?: readonly string[] | undefined;
+};
+
+type ButtonInput = {
+  readonly id?: string | undefined;
+  readonly label?: string | undefined;
+};

@@ -1,5 +1,5 @@
 /** The call buttons and the banner. The rest of the call code loads when the user presses one or the server lists a call. */
-import { type Conversation, type Info, watchHints } from '@parley/sdk';
+import { callMethod, type Conversation, type Info, watchHints } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
@@ -30,8 +30,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
     let retry: ReturnType<typeof setTimeout> | undefined;
     const checkCalls = (retries = 3): void => {
       clearTimeout(retry);
-      client
-        .call<{ calls?: unknown[] }>('Calls.List', {})
+      callMethod(client, 'Calls.List', {})
         .then(async ({ calls }) => calls?.length && setModule(await loadLayer()))
         .catch(() => {
           if (retries > 0) retry = setTimeout(() => checkCalls(retries - 1), 3_000);

@@ -4,7 +4,6 @@
  */
 import type { Client, EndToEnd } from '@parley/sdk';
 import { type LazyEndToEnd, lazyEndToEnd } from '@parley/sdk/lazy-e2ee';
-import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 /** With `optional`, the chat appears before the module loads. With `offered`, the chat waits for it. */
 type Mode = 'none' | 'optional' | 'offered';
@@ -18,8 +17,8 @@ const META_TIMEOUT_MS = 3_000;
 const RETRY_MS = 2_000;
 
 export async function loadEncryption(): Promise<EndToEnd | LazyEndToEnd | undefined> {
-  const mode = preferences.get(KEY) ?? (await fetchMode());
-  if (mode !== undefined) preferences.set(KEY, mode);
+  const mode = localStorage.getItem(KEY) ?? (await fetchMode());
+  if (mode !== undefined) localStorage.setItem(KEY, mode);
   if (mode === 'optional') return lazyEndToEnd(() => importEncryption().catch(retryImport));
   return mode === 'offered' ? importEncryption() : undefined;
 }
@@ -42,7 +41,7 @@ export function watchEncryption(
       if (mode === 'offered' || isUnknown) void endToEnd.load();
       else if (phase === 'live') setTimeout(() => void endToEnd.loadIfNeeded());
     }
-    if (mode === 'offered' || (mode === 'optional' && !endToEnd)) preferences.set(KEY, mode);
+    if (mode === 'offered' || (mode === 'optional' && !endToEnd)) localStorage.setItem(KEY, mode);
     if (endToEnd || mode === 'none') return;
     stop();
     restart();
@@ -68,7 +67,7 @@ async function retryImport(): Promise<EndToEnd> {
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   return importEncryption().catch(() => {
     // The next start reports a failure instead of reloading again.
-    preferences.set(KEY, 'offered');
+    localStorage.setItem(KEY, 'offered');
     return new Promise<never>(() => location.reload());
   });
 }

@@ -1,5 +1,5 @@
 /** Warns about the users who may be unable to read a chat once it is encrypted. */
-import type { Client, User } from '@parley/sdk';
+import { callMethod, type Client } from '@parley/sdk';
 import { useClient, usePerson } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
@@ -53,8 +53,8 @@ async function findUsersAtRisk(client: Client, of: string[] | string): Promise<K
   while (others.length > 0) {
     const ids = others.splice(0, PAGE_SIZE);
     const [{ accounts = [] }, { users = [] }] = await Promise.all([
-      client.call<{ accounts?: KeyStatus[] }>('Keys.Get', { userIds: ids }),
-      client.call<{ users?: User[] }>('Users.Search', { ids }),
+      callMethod(client, 'Keys.Get', { userIds: ids }),
+      callMethod(client, 'Users.Search', { ids }),
     ]);
     // The server never reports a bot as ready.
     const bots = new Set(users.filter(({ kind }) => kind === 'bot').map(({ userId }) => userId));
@@ -72,10 +72,11 @@ async function listMembers(client: Client, conversationId: string): Promise<stri
   let pageToken = '';
   for (let page = 0; page < PAGES_MAX; page++) {
     const request = { conversationId, pageSize: PAGE_SIZE, pageToken };
-    const { members = [], nextPageToken } = await client.call<{
-      members?: { userId: string }[];
-      nextPageToken?: string;
-    }>('Conversations.ListMembers', request);
+    const { members = [], nextPageToken } = await callMethod(
+      client,
+      'Conversations.ListMembers',
+      request,
+    );
     ids.push(...members.map(({ userId }) => userId));
     if (!nextPageToken) break;
     pageToken = nextPageToken;

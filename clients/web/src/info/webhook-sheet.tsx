@@ -1,5 +1,5 @@
 /** Creates, takes over and revokes the webhook URLs that other programs use to post to a group. There is only one chance to copy each URL. */
-import type { Conversation, Webhook } from '@parley/sdk';
+import { callMethod, type Conversation, type Webhook } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
@@ -38,7 +38,7 @@ export function WebhookSheet({ conversation, onClose }: WebhookSheetProps): Reac
     }, ['revoke', hookId]);
   const takeOver = ({ hookId }: Webhook): void =>
     run(async () => {
-      await client.call('Bots.TakeOverHook', {
+      await callMethod(client, 'Bots.TakeOverHook', {
         conversationId: conversation.info.get().id,
         hookId,
       });

@@ -3,6 +3,7 @@ import { useClient } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { type Layout, useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
+import { callMethod } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { cacheLayout } from './layout-cache.ts';
@@ -21,7 +22,9 @@ export function LayoutPicker(): ReactNode {
     cacheLayout(layout);
     // The settings are not open until the first connection.
     run(
-      () => settings?.update({ layout }) ?? client.call('Notifications.UpdateSettings', { layout }),
+      () =>
+        settings?.update({ layout }) ??
+        callMethod(client, 'Notifications.UpdateSettings', { layout }),
       layout,
     );
   };

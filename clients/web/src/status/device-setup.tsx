@@ -1,6 +1,6 @@
 /** The steps that get notifications to this device: install the app, allow notifications and send a test. */
 import './device-setup.css';
-import type { Client } from '@parley/sdk';
+import { callMethod, type Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
@@ -135,9 +135,8 @@ async function sendTest(client: Client): Promise<string> {
   } catch {
     return text.notSubscribed;
   }
-  const { taken, answer = '' } = await client.call<{ taken?: boolean; answer?: string }>(
-    'Devices.TestPush',
-    { deviceId: readSession()?.deviceId },
-  );
+  const { taken, answer = '' } = await callMethod(client, 'Devices.TestPush', {
+    deviceId: readSession()?.deviceId,
+  });
   return taken ? text.sent : text.rejected(answer);
 }
