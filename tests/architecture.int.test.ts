@@ -76,6 +76,58 @@ const NEVER = splitWords({
   cli: 'broker/service api/admission api/codecs api/store-client gateways/live/protocol',
 });
 
+/** In each client, these folders may import only themselves and those before them. */
+const CLIENT_FOUNDATION = ['i18n', 'text', 'ui'];
+
+/** The imports between a client's folders that are part of a cycle. Remove entries, but do not add any. */
+const CLIENT_CYCLES = splitWords({
+  'sdk/connection': 'storage',
+  'sdk/e2ee': 'encrypted storage',
+  'sdk/encrypted': 'connection e2ee log outbox storage sync workspace',
+  'sdk/erasure': 'connection local log outbox sync',
+  'sdk/local': 'connection log outbox storage views',
+  'sdk/log': 'sync',
+  'sdk/outbox': 'connection local log storage sync views',
+  'sdk/storage': 'log views',
+  'sdk/sync': 'connection encrypted erasure log outbox storage views',
+  'sdk/tabs': 'connection e2ee encrypted erasure local log outbox storage sync views',
+  'sdk/views': 'connection encrypted local log outbox storage sync',
+  'sdk/workspace': 'local log outbox storage tabs views',
+  'react/art': 'chat',
+  'react/channels': 'art composer',
+  'react/chat': 'art channels composer emoji media people schedule threads timeline',
+  'react/composer': 'art channels chat emoji list media polls schedule timeline',
+  'react/emoji': 'chat composer media',
+  'react/list': 'art chat people timeline',
+  'react/media': 'chat',
+  'react/people': 'emoji',
+  'react/polls': 'chat media',
+  'react/schedule': 'art chat composer media timeline',
+  'react/threads': 'art chat media',
+  'react/timeline': 'art chat composer emoji media people polls schedule threads',
+  'web/account': 'admin art chat encryption list settings status unread',
+  'web/admin': 'account settings',
+  'web/art': 'account',
+  'web/calls': 'notifications status',
+  'web/channels': 'chat pages',
+  'web/chat':
+    'account admin calls channels encryption info later list media notifications people settings sidebar status timeline unread',
+  'web/encryption': 'account chat list',
+  'web/info': 'account channels encryption list media notifications people',
+  'web/later': 'chat list pages status unread',
+  'web/list': 'account art channels chat later notifications pages settings threads unread',
+  'web/media': 'chat list',
+  'web/notifications': 'account chat pages settings status unread',
+  'web/pages': 'chat list sidebar unread',
+  'web/people': 'chat notifications settings',
+  'web/settings': 'account encryption media notifications people',
+  'web/sidebar': 'account calls chat list pages people unread',
+  'web/status': 'account chat encryption list',
+  'web/threads': 'chat pages',
+  'web/timeline': 'list',
+  'web/unread': 'account admin chat notifications',
+});
+
 const PURE =
   /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;
 const TYPES_FOR_PURE = /^(proto\/|api\/codecs\/server-headers\.ts$)/;
@@ -175,6 +227,31 @@ describe('architecture', () => {
     const getFeature = (path: string): string | undefined =>
       /^services\/[^/]+\/[^/]+\//.exec(path)?.[0];
     assert.deepEqual(findCycles(buildGraph(local, getFeature)), []);
+  });
+
+  it('keeps the foundation of each client below its features', () => {
+    const getRank = (path: string): number =>
+      CLIENT_FOUNDATION.indexOf(getClientFolder(path)?.split('/')[1] ?? '');
+    const offending = findImports(
+      ({ from, to }) => getRank(from) >= 0 && (getRank(to) < 0 || getRank(to) > getRank(from)),
+    );
+    assert.deepEqual(offending, []);
+  });
+
+  it('has only the listed cycles between the folders of a client', () => {
+    const graph = buildGraph(local, getClientFolder);
+    const reaches = (from: string, to: string): boolean => {
+      const found = new Set([from]);
+      for (const folder of found) for (const next of graph.get(folder) ?? []) found.add(next);
+      return found.has(to);
+    };
+    const cyclic = [...graph].flatMap(([from, targets]) =>
+      [...targets].filter((to) => reaches(to, from)).map((to) => `${from} → ${posix.basename(to)}`),
+    );
+    const listed = [...CLIENT_CYCLES].flatMap(([from, targets]) =>
+      targets.map((to) => `${from} → ${to}`),
+    );
+    assert.deepEqual(cyclic.toSorted(), listed.toSorted());
   });
 
   it('lets the broker use the storage engine only through its contracts and formats', () => {
@@ -317,6 +394,11 @@ function getSubfolder(folder: string, path: string): string | undefined {
   const prefix = folder === '.' ? '' : `${folder}/`;
   if (!path.startsWith(prefix)) return undefined;
   return /^([^/]+)\//.exec(path.slice(prefix.length))?.[1] ?? RANKED_AS[path] ?? '*';
+}
+
+/** Returns a name such as `web/admin`. */
+function getClientFolder(path: string): string | undefined {
+  return /^clients\/([^/]+)\/src\/([^/]+)\//.exec(path)?.slice(1).join('/');
 }
 
 /** Maps each node to the other nodes that it imports. */
