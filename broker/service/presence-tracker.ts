@@ -30,7 +30,7 @@ type State = Fields<PresenceState> & { readonly user: Uint8Array; readonly statu
 
 interface PresenceEntry {
   state: State;
-  readonly servers: Set<string>;
+  servers: readonly string[];
   isOutdated?: boolean;
 }
 
@@ -155,12 +155,12 @@ export class PresenceTracker {
     if (present === undefined) {
       if (!here || this.#entries.size >= PRESENT_MAX) return;
       const user = report.user.slice();
-      present = { state: { user, status: 'offline', version: 0 }, servers: new Set() };
+      present = { state: { user, status: 'offline', version: 0 }, servers: [] };
       this.#entries.set(key, present);
     }
     const { state, servers } = present;
     if (here) {
-      servers.add(server);
+      if (!servers.includes(server)) present.servers = servers.concat(server);
       // A new object and key for each report would live long enough to fill the old generation.
       const heartbeat = this.#heartbeats.get(beat) ?? { name: beat, key, server, atMs: 0, timeMs };
       heartbeat.atMs = this.#clock.monotonicMs();
@@ -177,7 +177,7 @@ export class PresenceTracker {
   #removeServer(key: string, server: string, timeMs: number): void {
     const present = this.#entries.get(key);
     if (present === undefined) return;
-    present.servers.delete(server);
+    present.servers = present.servers.filter((one) => one !== server);
     const [other] = present.servers;
     if (other !== undefined) {
       present.state = { ...present.state, server: other };

@@ -22,8 +22,8 @@ export function peekFirstBytes(socket: Socket, silenceMs: number): Promise<Uint8
     let first: Buffer = Buffer.alloc(0);
     const settle = (result: Uint8Array | undefined): void => {
       socket.off('readable', read).off('end', end).off('error', end);
-      socket.off('close', end).off('timeout', end);
-      socket.setTimeout(0);
+      socket.off('close', end);
+      clearTimeout(timer);
       if (result === undefined) socket.destroy();
       else socket.unshift(first);
       done(result);
@@ -36,7 +36,8 @@ export function peekFirstBytes(socket: Socket, silenceMs: number): Promise<Uint8
       if (first.length >= SNIFF_BYTES || !isPreface(first)) settle(first);
     };
     socket.on('readable', read).on('end', end).on('error', end).on('close', end);
-    socket.setTimeout(silenceMs, end);
+    // The socket's own timer would stay in memory for as long as the connection.
+    const timer = setTimeout(end, silenceMs).unref();
   });
 }
 

@@ -6,6 +6,7 @@
  * Limitation: a process that is killed does not report that its connections ended. A process that shuts down cleanly reports
  * this in `flush`.
  */
+import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { IdentityPort, LastSeenUpdate } from '../../api/routines/ports.ts';
@@ -27,7 +28,7 @@ export class LastSeen {
   readonly #options: LastSeenOptions;
   /** Keyed by device. */
   readonly #pending = new Map<string, LastSeenUpdate>();
-  readonly #reportedMs = new Map<string, number>();
+  readonly #reportedMs = new BoundedMap<string, number>(REMEMBERED_MAX);
   #isScheduled = false;
 
   constructor(options: LastSeenOptions) {
@@ -47,11 +48,18 @@ export class LastSeen {
     const { clock, timers } = this.#options;
     if (this.#pending.size >= WAITING_MAX && !this.#pending.has(deviceId)) return;
     this.#pending.set(deviceId, { userId, deviceId, timeMs: clock.nowMs() });
-    if (this.#reportedMs.size >= REMEMBERED_MAX) this.#reportedMs.clear();
     this.#reportedMs.set(deviceId, clock.monotonicMs());
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     timers.after(SEEN_BATCH_MS, () => void this.flush());
+  }
+
+  #dropExpired(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [deviceId, reportedMs] of this.#reportedMs) {
+      if (nowMs - reportedMs < SEEN_AGAIN_MS) break;
+      this.#reportedMs.delete(deviceId);
+    }
   }
 
   /** Reports all pending updates immediately. Never rejects. */
@@ -60,6 +68,7 @@ export class LastSeen {
     const seen = [...this.#pending.values()];
     this.#pending.clear();
     if (seen.length === 0) return;
+    this.#dropExpired();
     await this.#options.identity.recordSeen(seen).catch((cause: unknown) => {
       this.#options.log.debug('failed to record last-seen times', { cause: String(cause) });
     });

@@ -52,7 +52,8 @@ export class Routes {
     const device = hex(caller.device);
     const replaced = this.#byDevice.get(device);
     this.#byDevice.set(device, connection);
-    route.connections = [...route.connections, connection];
+    // Unlike a spread, `concat` leaves no spare capacity.
+    route.connections = route.connections.concat(connection);
     return { route, isNew, replaced };
   }
 

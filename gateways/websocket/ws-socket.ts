@@ -128,7 +128,7 @@ class WsSocket implements Socket {
     this.#stream.on('drain', () => events.onDrain());
     this.#websocket.on('close', () => events.onClose());
     // On a framing error, `ws` closes the socket itself with 1002, 1007 or 1009, and a `close` event follows.
-    this.#websocket.on('error', () => undefined);
+    this.#websocket.on('error', ignoreError);
   }
 }
 
@@ -141,10 +141,16 @@ export function closeWebSocket(websocket: WebSocket, code: number, reason: strin
 }
 
 export function answerPings(websocket: WebSocket): void {
-  websocket.on('ping', (data: Buffer) => {
-    if (websocket.bufferedAmount <= PONG_BUFFER_BYTES_MAX) websocket.pong(data);
-  });
+  websocket.on('ping', sendPong);
 }
+
+// All sockets share these listeners, to save memory.
+
+function sendPong(this: WebSocket, data: Buffer): void {
+  if (this.bufferedAmount <= PONG_BUFFER_BYTES_MAX) this.pong(data);
+}
+
+function ignoreError(): void {}
 
 function toBuffer(data: RawData): Buffer {
   if (Buffer.isBuffer(data)) return data;

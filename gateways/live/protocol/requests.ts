@@ -75,7 +75,7 @@ export class Requests {
   /** When to next resend unconfirmed markers. */
   #resendDueMs = Infinity;
   /** The outboxes that this connection sends from. Their rows are echoed without bodies. */
-  readonly #outboxes: Uint8Array[] = [];
+  #outboxes: readonly Uint8Array[] = [];
   /** The IDs of messages that were sent without an outbox and whose rows have not been pushed yet. */
   #ownMessageIds: Set<string> | undefined;
   #lastRecipient: { readonly to: string; readonly address: Address } | undefined;
@@ -382,8 +382,7 @@ export class Requests {
       return;
     }
     if (this.#outboxes.some((known) => sameBytes(known, outbox))) return;
-    if (this.#outboxes.length >= OUTBOXES_MAX) this.#outboxes.shift();
-    this.#outboxes.push(outbox);
+    this.#outboxes = [...this.#outboxes, outbox].slice(-OUTBOXES_MAX);
   }
 
   #getMarkerInterval(conversation: Uint8Array): number {

@@ -118,6 +118,18 @@ describe('access tokens', () => {
     assertRejected(() => verifier.verify(token, NOW + 600_000), 'TOKEN_EXPIRED');
   });
 
+  it('stay cached only while they are in use', () => {
+    const verifier = new AccessTokenVerifier({ keys: PAIR.keys });
+    const token = ISSUER.issue(REQUEST);
+    const claims = verifier.verify(token, NOW);
+    verifier.verify(token, NOW);
+    verifier.prune(NOW);
+    assert.equal(verifier.verify(token, NOW), claims);
+    verifier.prune(NOW);
+    verifier.prune(NOW);
+    assert.notEqual(verifier.verify(token, NOW), claims);
+  });
+
   it('signed with a newer key are valid once the keys are fetched again', () => {
     const next = createKeyPair('k2');
     const verifier = new AccessTokenVerifier({ keys: PAIR.keys });
