@@ -4,11 +4,27 @@ import { afterEach, describe, it } from 'mocha';
 import type { E2eeDevice } from '../../test/e2ee-device.ts';
 import { E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { ANA } from '../../test/client-fixture.ts';
+import { ClientError } from '../protocol/errors.ts';
 
 /** Forces a vault check by creating a recovery code, which checks the vault first. */
 async function checkVault(device: E2eeDevice): Promise<void> {
   await device.e2ee.newRecoveryCode();
 }
+
+describe('a new account whose key setup is interrupted', () => {
+  afterEach(() => mock.restoreAll());
+
+  it('is ready only once others can encrypt for it', async () => {
+    const fixture = new E2eeFixture();
+    const { server } = fixture;
+    // The second call publishes the account key.
+    mock.method(server, 'call').mock.mockImplementationOnce(() => {
+      throw new ClientError('BACKEND_UNAVAILABLE', 'the database is slow');
+    }, 1);
+    const ana = await fixture.startDevice(ANA, 'a1');
+    assert.deepEqual([ana.isReady, server.isReady(ANA)], [true, true]);
+  });
+});
 
 describe('the signed vault entry of a device', () => {
   afterEach(() => mock.restoreAll());

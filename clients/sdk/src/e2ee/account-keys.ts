@@ -392,7 +392,8 @@ export class AccountKeys {
   }
 
   async #check(): Promise<void> {
-    await this.load();
+    // Loading again would report `ready` after an interrupted setup, before others can encrypt for this account.
+    if (this.#record === undefined) await this.load();
     const { client } = this.#options;
     const isOffered = client.isOffered();
     if (isOffered === false) this.#setState({ phase: 'off' });
