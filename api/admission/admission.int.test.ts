@@ -279,6 +279,8 @@ describe('admission', () => {
     const caller = await identity.verify(token);
     identity.verify = async () => ({ ...caller, isInGrace: true });
     assert.equal(await send(token), 'TOKEN_EXPIRED');
+    identity.verify = async () => ({ ...caller, isInGrace: true, isOutageToken: true });
+    assert.equal(await send(token), 'BACKEND_UNAVAILABLE');
   });
 
   it('stops reading the bodies of a known token once a call finds it revoked', async () => {

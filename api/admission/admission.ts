@@ -9,7 +9,12 @@ import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { countDecodedElements } from '../codecs/decode-request.ts';
 import type { Caller, CallerContext } from '../methods/caller.ts';
-import { authorizeApplicationToken, authorizeCall, tokenExpiredError } from '../roles/authorize.ts';
+import {
+  authorizeApplicationToken,
+  authorizeCall,
+  renewalError,
+  tokenExpiredError,
+} from '../roles/authorize.ts';
 import type { AnyMethodName } from '../methods/method-names.ts';
 import { METHOD_RULES, type MethodRule } from '../methods/method-table.ts';
 import type {
@@ -118,7 +123,8 @@ export class Admission {
   /** Admits a user to an endpoint outside chat, which a token in its grace period cannot use. */
   async admitUser(peer: Peer): Promise<Caller> {
     const { caller } = await this.admit(SIGNED_IN, peer);
-    if (caller === undefined || caller.isInGrace === true) throw tokenExpiredError();
+    if (caller === undefined) throw tokenExpiredError();
+    if (caller.isInGrace === true) throw renewalError(caller);
     return caller;
   }
 
@@ -203,7 +209,7 @@ export class Admission {
       await this.#options.countApplication(application, caller?.userId);
     if (policy.name !== undefined) authorizeCall(policy.name, caller, context);
     // The grace period is for chat, so it does not extend to the admin API.
-    if (policy.callers === 'services' && caller?.isInGrace === true) throw tokenExpiredError();
+    if (policy.callers === 'services' && caller?.isInGrace === true) throw renewalError(caller);
     if (policy.authorize !== undefined) await policy.authorize(admitted);
     const isExempt = policy.rate === 'none' || (caller === undefined && isSmall(peer));
     if (!isExempt && work.isThrottled(account)) await work.waitForTurn(account);

@@ -72,7 +72,7 @@ export function needsRenewal(caller: Caller, method: AnyMethodName): boolean {
 }
 
 /** TOKEN_EXPIRED for a fresh token would ask the user to sign in again. A sign-out needs it, because SDKs then refresh and retry. */
-function renewalError({ isOutageToken }: Caller, method: AnyMethodName): ParleyError {
+export function renewalError({ isOutageToken }: Caller, method?: AnyMethodName): ParleyError {
   if (isOutageToken !== true || method === 'Auth.RevokeSession') return tokenExpiredError();
   return retryError(
     'BACKEND_UNAVAILABLE',
