@@ -160,6 +160,8 @@ export interface GatewaySettings {
 export type GatewayCalls = RemoteCalls<GatewayThread>;
 
 const DRAIN_POLL_MS = 50;
+/** By this time after a drain, a proxy that polls /readyz every second routes new streams to other nodes. */
+const END_STREAMS_MS = 3000;
 /** The time that a client needs to reconnect to another gateway during a drain. */
 const LEAVE_MS = 2000;
 const SOCKETS_FREED_MS = 50;
@@ -181,6 +183,7 @@ class GatewayThread implements AdminGateway {
   readonly #policies = new Map<ApplicationId, ApplicationPolicy>();
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #flushSpans: (() => Promise<void>) | undefined;
+  #streamDrain: Timer | undefined;
   #cutOffWatch: Timer | undefined;
   #isDraining = false;
   #remoteGateways: readonly GatewayAddress[] = [];
@@ -432,6 +435,8 @@ class GatewayThread implements AdminGateway {
   drain(): Promise<void> {
     this.#setDraining(true);
     this.#gateway.drain();
+    this.#streamDrain?.cancel();
+    this.#streamDrain = REAL_TIMERS.after(END_STREAMS_MS, () => this.#endStreams());
     return Promise.resolve();
   }
 
@@ -446,6 +451,7 @@ class GatewayThread implements AdminGateway {
   }
 
   undrain(): Promise<void> {
+    this.#streamDrain?.cancel();
     this.#gateway.undrain();
     this.#setDraining(false);
     return Promise.resolve();
@@ -453,6 +459,7 @@ class GatewayThread implements AdminGateway {
 
   async stop(): Promise<void> {
     this.#cutOffWatch?.cancel();
+    this.#streamDrain?.cancel();
     this.#remoteSessions.stop();
     this.#counts?.stop();
     const notified = this.#gateway.stop();
@@ -487,6 +494,12 @@ class GatewayThread implements AdminGateway {
     return stores.isCutOff || !isReady ? [CUT_OFF] : [];
   }
 
+  #endStreams(): void {
+    this.#frontend.endStreams();
+    // After a failure, the streams end with the next call or with the shutdown.
+    this.#main.endGrpcStreams().catch(() => undefined);
+  }
+
   #watchCutOff(): Timer {
     return watchIsolation({
       timers: REAL_TIMERS,
@@ -494,11 +507,7 @@ class GatewayThread implements AdminGateway {
       drain: (withinMs) => {
         if (!this.#isDraining) this.#gateway.drain(withinMs);
       },
-      endStreams: () => {
-        this.#frontend.endStreams();
-        // The watch repeats a failed call.
-        this.#main.endGrpcStreams().catch(() => undefined);
-      },
+      endStreams: () => this.#endStreams(),
       undrain: () => {
         if (!this.#isDraining) this.#gateway.undrain();
       },
