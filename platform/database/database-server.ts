@@ -23,7 +23,7 @@ interface MemberPool {
 /** The time that a host has to respond before the next host is tried in parallel. */
 const HEAD_START_MS = 1_000;
 /** While one host is silent, the others are tried again at this interval, because one may be promoted. */
-const RETRY_MS = 500;
+const RETRY_MS = 250;
 const DEADLINE_MS = 5_000;
 /** A single address may move to a new primary, which only a new connection reaches. */
 const SINGLE_HOST_DEADLINE_MS = 3_000;
@@ -112,26 +112,40 @@ export class DatabaseServer {
     const pauseMs = this.#checkStartMs + CHECK_INTERVAL_MS - performance.now();
     if (this.#outage !== undefined && pauseMs > 0) await sleep(pauseMs, undefined, { ref: false });
     this.#checkStartMs = performance.now();
+    // A standby is queried again on the same connection, which survives its promotion.
+    const standbys = new Set<pg.Client>();
+    const latest = new Map<number, pg.Client>();
     const found = await findPrimary<pg.Client>({
       hostCount: hosts.length,
       first: this.#host,
       create: (host) => {
+        const kept = latest.get(host);
+        if (kept !== undefined && standbys.has(kept)) return kept;
         const ms = hosts.length > 1 ? DEADLINE_MS : SINGLE_HOST_DEADLINE_MS;
         const deadlines = { connectionTimeoutMillis: ms, query_timeout: ms };
         const probe = new pg.Client({ ...hosts[host], ...deadlines });
         probe.on('error', () => undefined);
         this.#probes.add(probe);
+        latest.set(host, probe);
         return probe;
       },
       open: async (probe) => {
-        await probe.connect();
-        if (hosts.length > 1) await requireWritable(probe);
+        if (!standbys.delete(probe)) await probe.connect();
+        if (hosts.length === 1) return;
+        await requireWritable(probe).catch((cause: unknown) => {
+          if (getErrorCode(cause) === READ_ONLY) standbys.add(probe);
+          throw cause;
+        });
       },
-      drop: (probe) => this.#dropProbe(probe),
+      drop: (probe) => (standbys.has(probe) ? undefined : this.#dropProbe(probe)),
       isStopped: () => this.#pools.size === 0,
-      waitHeadStart: () => sleep(HEAD_START_MS, undefined, { ref: false }),
+      waitHeadStart: () =>
+        sleep(this.#outage?.allowsReads === false ? RETRY_MS : HEAD_START_MS, undefined, {
+          ref: false,
+        }),
       waitRetry: () => sleep(RETRY_MS, undefined, { ref: false }),
     });
+    for (const probe of standbys) this.#dropProbe(probe);
     if ('failures' in found) throw selectError(found.failures.map(({ cause }) => cause));
     // If this fails, the statements stay counted until the next check.
     if (found.host === this.#host) await this.#closeFinished(found.client).catch(() => undefined);

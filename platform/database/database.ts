@@ -73,6 +73,8 @@ const QUERY_DEADLINE_MS = 10_000;
 /** A statement in a short session may also have to wait for a lock held by another node. */
 const SHORT_SESSION_FACTOR = 3;
 const IDLE_MS = 10_000;
+/** Only a new connection notices that a database or role was set to read-only. The other pools follow the probe. */
+const PROBE_LIFETIME_SECONDS = 60;
 /** The maximum number of queries waiting for a connection. Further queries are rejected, because the database cannot keep up. */
 const WAITING_MAX = 1_000;
 /** The costs to a work budget. */
@@ -114,6 +116,7 @@ export class Database {
       // two hours.
       keepAlive: true,
       keepAliveInitialDelayMillis: IDLE_MS,
+      ...(options.isOutageProbe === true && { maxLifetimeSeconds: PROBE_LIFETIME_SECONDS }),
       allowExitOnIdle: true,
       application_name: options.applicationName ?? 'parley',
     };

@@ -3,6 +3,7 @@
  * connection, when a connection cannot be opened, when the server rejects a write as read-only, and while a connection
  * is busy for a long time. Statements are never repeated here.
  */
+import { randomInt } from 'node:crypto';
 import pg from 'pg';
 import { causeChain } from '../../core/diagnosis.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
@@ -12,8 +13,11 @@ import { buildClientConfig, splitTarget, type DatabaseTarget } from './database-
 
 /** A frozen server looks like a slow statement, so the pool checks the hosts at this interval while a connection is busy. */
 const BUSY_CHECK_MS = 2_000;
-/** Reads still succeed on a server that became read-only, so connections that only read must be replaced eventually. */
-const LIFETIME_SECONDS = 60;
+/**
+ * Reads still succeed on a server that became read-only, so connections that only read must be replaced eventually. Each
+ * pool adds up to as much again, because all connections of a cluster open together after a failover.
+ */
+const LIFETIME_SECONDS = 600;
 /** Only a warning reveals that a commit's wait for a standby was canceled. */
 const ENABLE_WARNINGS = `select set_config('client_min_messages', 'warning', false)
   where current_setting('client_min_messages') = 'error'`;
@@ -40,9 +44,10 @@ export class FailoverPool {
     this.server = DatabaseServer.join(target, this);
     const getConfig = (): pg.ClientConfig | undefined => this.#hosts[this.server.host];
     const track = (client: pg.Client): void => this.#track(client);
+    const { maxLifetimeSeconds = LIFETIME_SECONDS + randomInt(LIFETIME_SECONDS) } = options;
     this.#pool = new pg.Pool({
       ...options,
-      maxLifetimeSeconds: this.#canSwitch ? LIFETIME_SECONDS : 0,
+      maxLifetimeSeconds: this.#canSwitch ? maxLifetimeSeconds : 0,
       Client: class extends pg.Client {
         constructor() {
           // The pool applies the connection timeout itself.

@@ -44,6 +44,31 @@ describe('a job', () => {
     );
   });
 
+  for (const [retryMsMax, delayMs] of [
+    [2_000, 0],
+    [60_000, 4_000],
+  ] as const)
+    it(`retries ${delayMs} ms after an outage if its backoff can reach ${retryMsMax} ms`, async () => {
+      let [isDown, doneMs] = [true, 0];
+      const run = async () => void (isDown ? assert.fail() : (doneMs = time.monotonicMs()));
+      job = new Job({
+        name: 'retrying',
+        table: 'users',
+        retryMsMax,
+        run,
+        timers: time,
+        log: NOOP_LOGGER,
+      });
+      job.start();
+      await time.advance(64_000);
+      const endMs = time.monotonicMs();
+      isDown = false;
+      job.retryAfterOutage();
+      await time.settle();
+      await time.advance(5_000);
+      assert.equal(doneMs - endMs, delayMs);
+    });
+
   it('reports the type and origin of an unexpected error, but not its message', async () => {
     start(async () => void Buffer.alloc(1).toString('secret\n    at /secret.ts:1:1' as 'hex'));
     await time.settle();

@@ -67,6 +67,7 @@ export class Job {
   readonly #failures = new Map<string, { readonly cause: string; readonly sinceMs: number }>();
   #loop: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
+  #outageRetry: Timer | undefined;
   #progressMs = 0;
   #isWoken = false;
   #isStopped = false;
@@ -101,7 +102,14 @@ export class Job {
   }
 
   retryAfterOutage(): void {
-    if (this.#options.table !== undefined && this.#failures.has(TURN)) this.wake();
+    const { table, timers, retryMsMax = Infinity } = this.#options;
+    if (table === undefined || !this.#failures.has(TURN)) return;
+    if (retryMsMax < RETRY_MS_MAX) return this.wake();
+    // Users' requests and urgent jobs get the first connections.
+    this.#outageRetry?.cancel();
+    this.#outageRetry = timers.after(RETRY_MS_MAX, () => {
+      if (this.#failures.has(TURN)) this.wake();
+    });
   }
 
   /** Waits for the running turn. The caller is responsible for applying a timeout. */
@@ -175,6 +183,7 @@ export class Job {
       }
     }
     ticks?.cancel();
+    this.#outageRetry?.cancel();
     running.delete(this);
   }
 
