@@ -37,6 +37,10 @@ bootstrap:
     ttl: 20
     loop_wait: 1
     retry_timeout: 9
+    # If PostgreSQL crashes and does not recover in this many seconds, a standby takes over.
+    primary_start_timeout: 10
+    # An absent standby can catch up for this long, within max_slot_wal_keep_size.
+    member_slots_ttl: 7d
     # Every commit waits for either of the two standbys, even if neither is available.
     synchronous_mode: quorum
     synchronous_mode_strict: true
