@@ -118,6 +118,9 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     ...{ stores, subscriptions, access, readRows, work },
     users: new KnownUsers(new IdentityGateway(identity, REAL_CLOCK), REAL_TIMERS),
     senders,
+    ...(config.outageRefresh === 'on' && {
+      withPreloaded: (users, lookUp) => options.backends.checkUsers(toUserIds(users), lookUp),
+    }),
     surroundings: createSendContext(config, cluster),
     requireImportSupport: (conversation) => services.broker.requireLevel(conversation),
     runRoutine: (routine) => runRoutine(routine, services),

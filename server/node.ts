@@ -6,7 +6,6 @@
  *   store-0   broker: shards, state (RocksDB)      store-0-sync  its log
  *   gateway   gateway: WebSockets, REST, the web client; a large machine also runs gateway-1 and so on
  */
-import { randomUUID } from 'node:crypto';
 import { listJobMetrics } from '../platform/jobs/job.ts';
 import {
   MessageChannel,
@@ -18,6 +17,7 @@ import { hex } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
+import type { TokenLookup } from '../api/admission/service-tokens.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import { NodeDirectory } from '../services/accounts/applications/node-directory.ts';
 import { AuditWriter } from '../services/accounts/audit/audit-writer.ts';
@@ -202,9 +202,10 @@ export class ParleyNode {
       identity: () => this.#requireAccounts().identity,
       accounts: () => this.#requireAccounts().requireOpen(),
       gateway: () => this.#gateway?.calls,
-      stores: () => this.#grpc?.stores,
+      stores: () => this.#grpc?.stores ?? this.#stores,
       clock: REAL_CLOCK,
       cacheKeys: (keys) => this.#requireAccounts().cacheKeys(keys),
+      preloadsBackends: parts.config.outageRefresh === 'on',
       tokenTtlMs: parts.config.accessTokenTtlMs,
       log: parts.log,
     });
@@ -287,7 +288,7 @@ export class ParleyNode {
         : await this.#startHealth();
     if (keys !== undefined && !isServing) this.#connectWorkers(cluster, await stores(), guard);
     if (keys !== undefined) this.#workers.start();
-    if (keys !== undefined) this.#watchDependencies();
+    if (keys !== undefined) this.#watchDependencies(guard);
     this.#backups.start();
     links?.followMap();
     return this.#addresses;
@@ -317,6 +318,7 @@ export class ParleyNode {
       checkStores,
       clock: REAL_CLOCK,
       onRevoked: (revocations) => this.#accountWatcher.onRevoked(revocations),
+      onDisabled: async (userIds) => this.#accountWatcher.preload?.markDisabled(userIds),
       onTokenRevoked: (tokenId) => void this.#accountWatcher.backends.revokeToken(tokenId),
       propagateContact: (contact) => this.#accountWatcher.propagateContact(contact),
       chats: () => this.#grpc?.stores,
@@ -341,17 +343,17 @@ export class ParleyNode {
     this.#losses.start(formatIdentity(cluster), this.#probe);
   }
 
-  #watchDependencies(): void {
+  #watchDependencies(guard: StoreGuard): void {
     const nodes = this.#clusterService;
     this.#dependencies = new DependencyWatch({
       isLost: isDependencyLost,
       probe: async () => {
-        const [canCommit, { notReady }] = await Promise.all([
+        const [canCommit, { notReady }, fileOutage] = await Promise.all([
           this.#requireAccounts().canCommit(),
           this.#getState(),
-          this.#losses?.getProbe('files')?.has(randomUUID()),
+          guard.getFileHealth()?.check(),
         ]);
-        return canCommit && notReady.length === 0;
+        return canCommit && fileOutage === undefined && notReady.length === 0;
       },
       listPeers: () => (this.#gateway === undefined ? [] : nodes.listOtherNodes()),
       queryPeer: async (node) => (await nodes.getCalls(node).probeDependencies({})).canServe,
@@ -557,10 +559,13 @@ export class ParleyNode {
       chargeApplication: (id, cost) => grpc.work.chargeApplication(id, cost),
       ...this.#workers.gatewayCalls,
     };
+    const { backends, preload } = this.#accountWatcher;
+    const verifyServiceToken: TokenLookup = (token) =>
+      (preload ? backends : identity).verifyServiceToken(token);
     return GatewayThreads.create({
       config,
       log,
-      services: [own, this.#files, { refresh }, identity, signIn, admin.setup],
+      services: [own, this.#files, { refresh, verifyServiceToken }, identity, signIn, admin.setup],
       activity: grpc.work.activity.memory,
       common: buildGatewayOptions({
         config,

@@ -44,6 +44,10 @@ export class DisabledSenders {
     );
   }
 
+  isCached(user: Uint8Array): boolean {
+    return this.#enabled.has(user);
+  }
+
   stop(): void {
     this.#timer?.cancel();
   }

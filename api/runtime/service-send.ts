@@ -15,10 +15,19 @@ import {
 import { SEND_PATHS, type TokenReach } from '../messages/send-paths.ts';
 import type { Routine } from '../routines/routine.ts';
 
+export interface UserCheck {
+  readonly veto?: 'USER_UNKNOWN' | 'ACCOUNT_SUSPENDED';
+}
+
 export interface PublishDependencies {
   readonly stores: Stores;
   readonly users: KnownUsers;
-  readonly senders: Pick<DisabledSenders, 'isDisabled'>;
+  readonly senders: Pick<DisabledSenders, 'isDisabled' | 'isCached'>;
+  /** Runs a lookup, and falls back on preloaded users if the database is unavailable. */
+  readonly withPreloaded?: (
+    users: readonly Uint8Array[],
+    lookUp: () => Promise<UserCheck>,
+  ) => Promise<UserCheck>;
   readonly surroundings: Pick<
     GatewayContext,
     'encodeContent' | 'hashPayload' | 'newUuid' | 'features'
@@ -39,18 +48,41 @@ export function buildCommand(
   done: CommandCallback,
 ): void {
   const userIds = send.peer === undefined ? [caller.user] : [caller.user, send.peer];
-  deps.users.unknown(userIds, (unknown) => {
-    if (unknown instanceof ParleyError) return done(unknown);
-    if (unknown.length > 0) return done(send.command('USER_UNKNOWN'));
-    deps.senders.isDisabled(caller.user, (isDisabled) => {
-      if (isDisabled instanceof ParleyError) return done(isDisabled);
-      // Imported history may come from users who have since left.
-      if (isDisabled && !send.isImported) return done(send.command('ACCOUNT_SUSPENDED'));
-      if (!needsContentCheck(send) && !send.isImported) return done(send.command());
-      buildCheckedCommand(send, caller, deps).then(
-        ({ command, error }) => done(command, error),
-        (error: unknown) => done(toParleyError(error)),
+  const onChecked = (check: UserCheck | ParleyError): void => {
+    if (check instanceof ParleyError) return done(check);
+    // Imported history may come from users who have since left.
+    if (check.veto === 'USER_UNKNOWN' || (check.veto !== undefined && !send.isImported))
+      return done(send.command(check.veto));
+    if (!needsContentCheck(send) && !send.isImported) return done(send.command());
+    buildCheckedCommand(send, caller, deps).then(
+      ({ command, error }) => done(command, error),
+      (error: unknown) => done(toParleyError(error)),
+    );
+  };
+  const { users, senders, withPreloaded } = deps;
+  if (!withPreloaded || (senders.isCached(caller.user) && userIds.every((id) => users.has(id))))
+    return checkUsers(userIds, caller, deps, onChecked);
+  const lookUp = (): Promise<UserCheck> =>
+    new Promise((resolve, reject) => {
+      checkUsers(userIds, caller, deps, (check) =>
+        check instanceof ParleyError ? reject(check) : resolve(check),
       );
+    });
+  withPreloaded(userIds, lookUp).then(onChecked, (error: unknown) => done(toParleyError(error)));
+}
+
+function checkUsers(
+  userIds: readonly Uint8Array[],
+  caller: Caller,
+  { users, senders }: PublishDependencies,
+  done: (check: UserCheck | ParleyError) => void,
+): void {
+  users.unknown(userIds, (unknown) => {
+    if (unknown instanceof ParleyError) return done(unknown);
+    if (unknown.length > 0) return done({ veto: 'USER_UNKNOWN' });
+    senders.isDisabled(caller.user, (isDisabled) => {
+      if (isDisabled instanceof ParleyError) return done(isDisabled);
+      done(isDisabled ? { veto: 'ACCOUNT_SUSPENDED' } : {});
     });
   });
 }

@@ -25,6 +25,8 @@ interface InterceptorOptions {
 
 /** How long a client may keep a rejected call open. The library discards what it sends in the meantime. */
 const REJECTED_OPEN_MS = 30_000;
+/** Limits how often a client reconnects if no node can check its token. */
+const REDIRECT_MS = 500;
 const admittedTokens = new WeakMap<Metadata, TokenAccess>();
 
 export function getAdmittedToken(metadata: Metadata): TokenAccess {
@@ -64,7 +66,12 @@ export function createAdmissionInterceptor(
     };
     const reject = (error: unknown): void => {
       if (stream.destroyed) return;
-      next.sendStatus(toServiceError(toRejection(error)));
+      const rejection = toRejection(error);
+      const { session } = stream;
+      next.sendStatus(toServiceError(rejection));
+      // Another node may be able to check the token. After GOAWAY, the next call passes through the load balancer.
+      if (rejection.reason === 'BACKEND_UNAVAILABLE' && rule?.name !== 'Sessions.Connect')
+        setTimeout(() => session?.close(), REDIRECT_MS).unref();
       const deadline = setTimeout(() => stream.destroy(), REJECTED_OPEN_MS).unref();
       stream.once('close', () => clearTimeout(deadline));
     };

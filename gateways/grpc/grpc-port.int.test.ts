@@ -103,6 +103,17 @@ describe('the gRPC port', () => {
     }
   });
 
+  it('makes a backend reconnect if its token cannot be checked', async () => {
+    getScopes = () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'no database'));
+    await start([{ descriptor: BrokerService, handlers: {} }]);
+    const session = connect(baseUrl);
+    const call = { ':method': 'POST', ':path': `/${BrokerService.typeName}/Read` };
+    session.request({ ...call, 'content-type': 'application/grpc', ...BEARER.headers }).end();
+    const [code] = (await once(session, 'goaway')) as [number];
+    assert.equal(code, 0);
+    session.destroy();
+  });
+
   it('counts invalid tokens against the caller’s address, across services', async () => {
     let lookups = 0;
     const reject = (): Promise<never> =>

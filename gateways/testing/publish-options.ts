@@ -14,7 +14,7 @@ export function createPublishOptions({
     ...{ stores, users, surroundings },
     requireImportSupport: () => Promise.resolve(),
     runRoutine: (routine) => calls.runRoutine(routine, { caller: undefined, address: '' }),
-    senders: { isDisabled: (_user, done) => done(false) },
+    senders: { isDisabled: (_user, done) => done(false), isCached: () => true },
     access: {
       allowsSend: () => true,
       allowsFiles: () => Promise.resolve(true),

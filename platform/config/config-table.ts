@@ -832,7 +832,7 @@ export const CONFIG_TABLE = {
   ),
   outageRefresh: choice(
     ['off', 'on'],
-    'Whether signed-in users can open the app while PostgreSQL cannot commit. During an outage, a superseded refresh token or a session that was revoked seconds earlier can then read and send messages, so [review the risk](../concepts/database-outages.md#open-the-app-during-an-outage).',
+    'Whether signed-in users can open the app, and backends can change nodes, while PostgreSQL cannot commit. During an outage, a superseded refresh token or a session that was revoked seconds earlier can then read and send messages, so [review the risk](../concepts/database-outages.md#open-the-app-during-an-outage).',
   ),
   refreshGraceMs: integer(
     10_000,

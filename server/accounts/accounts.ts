@@ -30,7 +30,7 @@ import {
 } from '../../services/accounts/identity/contract.ts';
 import { checkApplicationJwt } from '../../platform/config/jwt/jwt-settings.ts';
 import { Identity } from '../../services/accounts/identity/identity.ts';
-import type { KeyWrap } from '../../services/accounts/identity/ports.ts';
+import type { KeyWrap, OnDisabled } from '../../services/accounts/identity/ports.ts';
 import {
   ProviderChecks,
   type ProviderChecksOptions,
@@ -86,6 +86,7 @@ export interface AccountsOptions extends SessionOutageOptions {
   readonly applications: NodeDirectory;
   /** Called for each revocation once its row is durable. A missed revocation stays in `listPendingRevocations`. */
   readonly onRevoked?: (revocations: readonly Revocation[]) => void;
+  readonly onDisabled?: OnDisabled;
   readonly onTokenRevoked?: (tokenId: string) => void;
   /** Propagates a contact change to the conversation log. */
   readonly propagateContact: (contact: ContactChange) => Promise<void>;
@@ -156,6 +157,7 @@ export async function startAccounts(
       standbys,
       poolMax: config.postgresPoolMax,
       keyWrap: options.keyWrap,
+      onDisabled: options.onDisabled,
       lastSeenStepMs: config.lastSeenStepMs,
     });
     const opened = stores;

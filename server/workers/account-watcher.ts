@@ -5,17 +5,23 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { readChangeHorizon } from '../../platform/database/change-horizon.ts';
-import type { Database } from '../../platform/database/database.ts';
 import {
   type ContactChange,
   type Revocation,
   type VerificationKeys,
+  PRELOAD_JOB,
   REVOCATION_JOB,
   SIGNING_KEY_JOB,
 } from '../../services/accounts/identity/contract.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
+import {
+  type AccountLog,
+  BackendPreload,
+  LAST_PRELOAD_CHANGE,
+  type PreloadSources,
+} from '../../services/backend/server-api/backend-preload.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
 import { GraceSwitch } from '../../services/accounts/access/grace-switch.ts';
 import { UserWatcher } from '../../services/accounts/access/user-watcher.ts';
@@ -30,9 +36,8 @@ import type { NodeDirectory } from '../../services/accounts/applications/node-di
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
-  readonly accounts: () => {
-    readonly database: Pick<Database, 'query'>;
-  };
+  readonly accounts: () => PreloadSources;
+  readonly preloadsBackends: boolean;
   readonly gateway: () =>
     | Pick<GatewayCalls, 'onRevoked' | 'onUserEvents' | 'setDatabaseOutage' | 'reloadKeys'>
     | undefined;
@@ -49,6 +54,7 @@ const SIGNING_KEY_COUNT = `select count(*) from identity_keys where kind = 'sign
 
 export class AccountWatcher {
   readonly backends: BackendGrace;
+  readonly preload: BackendPreload | undefined;
   readonly grace: GraceSwitch;
   readonly #revocations: Revocations;
   readonly #users: UserWatcher;
@@ -62,9 +68,7 @@ export class AccountWatcher {
       const started = stores();
       return started && new BrokerClient(started);
     };
-    this.backends = new BackendGrace({
-      ...deps,
-      timers: REAL_TIMERS,
+    const accountLog: AccountLog = {
       append: (revocation) => appendRevocation(stores(), revocation),
       listRevokedSessions: async (user) => {
         const started = broker();
@@ -72,7 +76,10 @@ export class AccountWatcher {
           return runRoutine(listRevokedSessions(user), { broker: started });
         throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting');
       },
-    });
+    };
+    const shared = { ...deps, ...accountLog, timers: REAL_TIMERS };
+    this.preload = deps.preloadsBackends ? new BackendPreload(shared) : undefined;
+    this.backends = new BackendGrace({ ...shared, preload: this.preload });
     this.grace = new GraceSwitch({
       onChange: (startMs) => {
         this.backends.setOutage(startMs !== undefined);
@@ -136,6 +143,15 @@ export class AccountWatcher {
     this.#revocations.start(probe);
     this.#users.start(probe);
     this.#followKeys(probe);
+    if (this.preload !== undefined) this.#startPreload(probe, this.preload);
+  }
+
+  #startPreload(probe: WorkProbe, preload: BackendPreload): void {
+    const whenChanged = probe.whenTime(LAST_PRELOAD_CHANGE, (ms) => preload.isDue(ms));
+    const options = { ...PRELOAD_JOB, timers: REAL_TIMERS, log: this.#deps.log };
+    const job = new TriggeredJob(whenChanged, { ...options, run: () => preload.load() });
+    this.#jobs.push(job);
+    job.start();
   }
 
   #followKeys(probe: WorkProbe): void {

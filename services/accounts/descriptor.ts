@@ -8,6 +8,7 @@ import {
   INVITATION_JOB,
   PROVIDER_CHECK_JOB,
   REVOCATION_JOB,
+  PRELOAD_JOB,
   SIGNING_KEY_JOB,
   USER_CHANGE_JOB,
 } from './identity/contract.ts';
@@ -55,6 +56,7 @@ export const ACCOUNTS = {
     PROVIDER_CHECK_JOB,
     REVOCATION_JOB,
     SIGNING_KEY_JOB,
+    PRELOAD_JOB,
     USER_CHANGE_JOB,
   ],
 } as const satisfies Declaration;

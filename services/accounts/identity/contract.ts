@@ -436,6 +436,10 @@ export const REVOCATION_JOB: JobKind = {
   formerWarning: 'publishing session revocations failed and will be retried',
   table: 'sessions',
 };
+export const PRELOAD_JOB: JobKind = {
+  name: 'preloading service tokens and users',
+  table: 'service_tokens',
+};
 export const SIGNING_KEY_JOB: JobKind = {
   name: 'loading token signing keys',
   table: 'identity_keys',

@@ -190,3 +190,6 @@ export interface ContactsQuery {
 export interface KeyedContact extends ContactChange {
   readonly key: string;
 }
+
+/** Called once the disabling or erasure of users has committed. Must not reject. */
+export type OnDisabled = (userIds: readonly UserId[]) => Promise<void>;

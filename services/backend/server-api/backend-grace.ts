@@ -3,6 +3,7 @@
  * calls have looked up, and tracks their revocation and disabling. It uses them only if a lookup fails or is slow.
  */
 import { hash } from 'node:crypto';
+import type { UserCheck } from '../../../api/runtime/service-send.ts';
 import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
@@ -15,20 +16,19 @@ import {
 } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/system-user.ts';
-import type { Revocation, ServiceToken } from '../../accounts/identity/contract.ts';
+import type { ServiceToken } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
+import type { AccountLog, BackendPreload } from './backend-preload.ts';
 import type { ResolvedUser } from './contract.ts';
 import { GraceRevocations } from '../../accounts/access/grace-revocations.ts';
 import { GRACE_MS } from '../../accounts/access/token-grace.ts';
 
-interface BackendGraceOptions {
+interface BackendGraceOptions extends AccountLog {
   readonly identity: () => Pick<
     IdentityService,
     'verifyServiceToken' | 'listServiceTokens' | 'findDisabledUsers'
   >;
-  /** Appends to an account log. Returns false if the append may have failed. */
-  readonly append: (revocation: Pick<Revocation, 'userId' | 'sessionId'>) => Promise<boolean>;
-  readonly listRevokedSessions: (user: Uint8Array) => Promise<readonly Uint8Array[]>;
+  readonly preload?: BackendPreload | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -72,18 +72,22 @@ export class BackendGrace {
 
   verifyServiceToken(token: string): Promise<ServiceToken> {
     const key = hash('sha256', token, 'base64');
+    const preloaded = this.#options.preload?.getToken(key);
     const lookUp = async (): Promise<ServiceToken> => {
       try {
         const found = await this.#options.identity().verifyServiceToken(token);
         this.#tokens.set(key, this.#revoked.has(found.tokenId) ? 'revoked' : found);
         return found;
       } catch (thrown) {
-        if (toParleyError(thrown).reason === 'TOKEN_INVALID' && this.#tokens.has(key))
+        if (
+          toParleyError(thrown).reason === 'TOKEN_INVALID' &&
+          (preloaded || this.#tokens.has(key))
+        )
           this.#tokens.set(key, 'revoked');
         throw thrown;
       }
     };
-    const known = this.#tokens.get(key);
+    const known = this.#tokens.get(key) ?? preloaded;
     if (known === undefined) return lookUp();
     return this.#withFallback(lookUp, async () => {
       if (known === 'revoked') throw revokedError();
@@ -109,15 +113,28 @@ export class BackendGrace {
 
   forgetUser(userId: UserId): void {
     this.#users.delete(userId);
+    this.#options.preload?.forgetUser(userId);
   }
 
   resolve(references: readonly string[], lookUp: () => Promise<Resolved>): Promise<Resolved> {
-    // A database that is merely slow must not fail the sends of users who are not remembered.
-    if (!this.#isOutage && references.some((one) => this.#recall(one) === undefined))
-      return lookUp();
-    return this.#withFallback(lookUp, () => {
+    const { preload } = this.#options;
+    const recall = async (reference: string): Promise<ResolvedUser | undefined> =>
+      this.#recall(reference) ?? preload?.findEnabled(preload.getUserId(reference));
+    return this.#withFallback(lookUp, async (lookup) => {
+      const users = await Promise.all(references.map(recall));
+      // A database that is merely slow must not fail the sends of users who are not remembered.
+      if (!this.#isOutage && users.includes(undefined)) return lookup;
       const unknown = unavailableError('this node has not looked up the user recently');
-      return references.map((one) => this.#recall(one) ?? unknown);
+      return users.map((user) => user ?? unknown);
+    });
+  }
+
+  /** Returns the result of `lookUp`, or no veto if the lookup fails or is slow and all users are preloaded and enabled. */
+  checkUsers(userIds: readonly UserId[], lookUp: () => Promise<UserCheck>): Promise<UserCheck> {
+    const { preload } = this.#options;
+    return this.#withFallback(lookUp, async (lookup) => {
+      const users = await Promise.all(userIds.map(async (id) => preload?.findEnabled(id)));
+      return users.includes(undefined) ? lookup : {};
     });
   }
 
@@ -144,7 +161,7 @@ export class BackendGrace {
     const [startMs, sinceMs] = [clock.nowMs(), this.#sinceMs];
     for (const { tokenId, revokeTimeMs } of await identity().listServiceTokens())
       if (revokeTimeMs !== undefined && revokeTimeMs >= sinceMs) void this.revokeToken(tokenId);
-    if (this.#users.size > 0)
+    if (this.#users.size > 0 || this.#options.preload !== undefined)
       for (const userId of await identity().findDisabledUsers({ sinceMs })) this.forgetUser(userId);
     this.#syncedMs = startMs;
   }
@@ -166,15 +183,16 @@ export class BackendGrace {
 
   async #withFallback<T extends object>(
     lookUp: () => Promise<T>,
-    recall: () => T | Promise<T>,
+    recall: (lookup: Promise<T>) => Promise<T>,
   ): Promise<T> {
     const { clock, timers } = this.#options;
     if (clock.nowMs() - this.#syncedMs >= (this.#isOutage ? GRACE_MS : UNCONFIRMED_MS))
       return lookUp();
     // A database that cannot commit may still serve the lookup.
+    const lookup = lookUp();
     const found = await new Promise<T | undefined>((resolve, reject) => {
       const timer = timers.after(SLOW_MS, () => resolve(undefined));
-      void lookUp()
+      void lookup
         .then(resolve, (thrown: unknown) => {
           const error = toParleyError(thrown);
           if (error.reason === 'BACKEND_UNAVAILABLE') resolve(undefined);
@@ -182,7 +200,7 @@ export class BackendGrace {
         })
         .finally(() => timer.cancel());
     });
-    return found ?? recall();
+    return found ?? recall(lookup);
   }
 }
 

@@ -7,6 +7,7 @@ import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { CuttableProxy } from '../../../cluster/links/testing/cuttable-proxy.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
+import { BrokerClient } from '../applications/broker-client.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 import { Backend, createServiceToken } from './backend.ts';
 
@@ -24,10 +25,15 @@ const send = (backend: Backend, sender = 'ana') =>
   );
 
 describe('backend sends without PostgreSQL', () => {
-  const [first, second] = [new ServerUnderTest(), new ServerUnderTest()];
+  const [first, second, preloading] = [
+    new ServerUnderTest(),
+    new ServerUnderTest(),
+    new ServerUnderTest(),
+  ];
   let postgres: PostgresUnderTest;
   let proxy: CuttableProxy;
   let backend: Backend;
+  let grpcPorts: { second: number; preloading: number };
 
   async function callAdmin(method: string, body: object) {
     const response = await fetch(`${first.url}/parley.admin.v1.AdminService/${method}`, {
@@ -54,31 +60,54 @@ describe('backend sends without PostgreSQL', () => {
     const shared = {
       PARLEY_KEY_FILE: `${first.dataDir}.key`,
       PARLEY_CLUSTER_NODES: `1=127.0.0.1:${await findFreePort()}`,
-      PARLEY_CLUSTER_GATEWAYS: `2=127.0.0.1:${await findFreePort()}`,
+      PARLEY_CLUSTER_GATEWAYS: `2=127.0.0.1:${await findFreePort()},3=127.0.0.1:${await findFreePort()}`,
     };
     await first.start({
       ...shared,
       PARLEY_NODE_ID: '1',
+      PARLEY_OUTAGE_REFRESH: 'on',
       PARLEY_POSTGRES_URL: toUrl(`127.0.0.1:${postgres.port}`),
     });
-    await second.start({
+    const gateway = {
       ...shared,
-      PARLEY_NODE_ID: '2',
       PARLEY_ROLES: 'gateway',
       PARLEY_POSTGRES_URL: toUrl(await proxy.start()),
-    });
-    backend = new Backend(first.url, await createServiceToken(first, 'server,admin'));
+    };
+    grpcPorts = { second: await findFreePort(), preloading: await findFreePort() };
+    await Promise.all([
+      preloading.start({
+        ...gateway,
+        PARLEY_NODE_ID: '3',
+        PARLEY_GRPC_PORT: String(grpcPorts.preloading),
+        PARLEY_OUTAGE_REFRESH: 'on',
+      }),
+      second.start({
+        ...gateway,
+        PARLEY_NODE_ID: '2',
+        PARLEY_GRPC_PORT: String(grpcPorts.second),
+      }),
+    ]);
+    backend = new Backend(first.url, await createServiceToken(first, 'server,admin,broker,act_as'));
     await waitFor(
       async () => (await backend.request('PUT users/ana', {})).status === 200,
       'the first user',
     );
-    for (const id of ['bo', 'deleted', 'disabled']) await backend.call(`PUT users/${id}`, {});
+    for (const id of ['bo', 'deleted', 'disabled', 'late'])
+      await backend.call(`PUT users/${id}`, {});
   });
 
   after(async () => {
-    await Promise.all([first.remove(), second.remove()]);
+    await Promise.all([first.remove(), second.remove(), preloading.remove()]);
     proxy.stop();
     await postgres.remove();
+  });
+
+  it('leave a node that is drained', async () => {
+    const broker = new BrokerClient(grpcPorts.second, backend.token);
+    await broker.subscribe({ conversation: 'news' });
+    assert.equal((await callAdmin('DrainNode', { node: 2 })).code, undefined);
+    await waitFor(() => broker.subscriptionError.includes('DRAINING'), 'the end of the stream');
+    assert.equal((await callAdmin('UndrainNode', { node: 2 })).code, undefined);
   });
 
   it('continue on a node whose database goes silent, except with a token that another node then revokes', async () => {
@@ -89,6 +118,17 @@ describe('backend sends without PostgreSQL', () => {
     await waitForOutage(second);
     assert.equal((await send(kept.client)).status, 200);
     assert.equal((await send(revoked.client)).json.reason, 'TOKEN_INVALID');
+  });
+
+  it('move to a cut-off node that has preloaded them, except for a user whom another node then disables', async () => {
+    await backend.call('PUT users/late', { disabled: true });
+    await waitForOutage(preloading);
+    const broker = new BrokerClient(grpcPorts.preloading, backend.token);
+    const moved = new Backend(preloading.url, backend.token);
+    assert.equal((await send(moved)).status, 200);
+    assert.equal(await broker.publish({ sender: 'ana', recipient: 'bo' }), 'ok');
+    assert.equal((await send(moved, 'late')).json.reason, 'BACKEND_UNAVAILABLE');
+    assert.match(await broker.publish({ sender: 'late', recipient: 'bo' }), /^BACKEND_UNAVAILABLE/);
   });
 
   it('continue after a kill of the database, but not for revoked tokens or removed users', async () => {

@@ -6,7 +6,7 @@ import { BUILT_IN, BUILT_IN_NAME } from '../../../../core/application.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
 import type { AppReference } from '../app-users/app-user-rules.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
-import type { ListedSession } from '../ports.ts';
+import type { ListedSession, OnDisabled } from '../ports.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import {
@@ -248,8 +248,10 @@ const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 export class PgAdministration {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
+  readonly #onDisabled: OnDisabled | undefined;
 
-  constructor(database: Database, sealer: FieldCipher) {
+  constructor(database: Database, sealer: FieldCipher, onDisabled?: OnDisabled) {
+    this.#onDisabled = onDisabled;
     this.#database = database;
     this.#sealer = sealer;
   }
@@ -327,6 +329,7 @@ export class PgAdministration {
       timeMs === undefined
         ? await this.#database.query(ENABLE, [user])
         : await this.#database.query(DISABLE, [user, new Date(timeMs)]);
+    if (timeMs !== undefined) await this.#onDisabled?.([userId]);
     return changed.length === 1;
   }
 

@@ -11,7 +11,7 @@ import {
 } from '../../../../platform/database/rows.ts';
 import { isAppUser } from '../app-users/app-user-rules.ts';
 import type { AppUser, SessionRequest, UserQuery } from '../app-users/app-user-store.ts';
-import type { SessionRow } from '../ports.ts';
+import type { SessionRow, OnDisabled } from '../ports.ts';
 import {
   encryptDetails,
   encryptExternal,
@@ -127,8 +127,10 @@ export class PgAppUsers {
   readonly #database: Database;
   readonly #encryption: NameEncryption;
   readonly #index: PgAppUserIndex;
+  readonly #onDisabled: OnDisabled | undefined;
 
-  constructor(database: Database, encryption: NameEncryption) {
+  constructor(database: Database, encryption: NameEncryption, onDisabled?: OnDisabled) {
+    this.#onDisabled = onDisabled;
     this.#database = database;
     this.#encryption = encryption;
     this.#index = new PgAppUserIndex(database, encryption.sealer);
@@ -181,7 +183,7 @@ export class PgAppUsers {
     change: (user: AppUser) => AppUser,
   ): Promise<readonly AppUser[]> {
     if (externalIds.length === 0) return [];
-    return runShortTransaction(this.#database, async (session) => {
+    const users = await runShortTransaction(this.#database, async (session) => {
       const before = this.#toUsers(
         await session.run(LOCK, [this.#hashIds(application, externalIds)]),
       );
@@ -196,6 +198,8 @@ export class PgAppUsers {
         ]);
       return after;
     });
+    await this.#onDisabled?.(users.filter((user) => user.isSuspended).map((user) => user.userId));
+    return users;
   }
 
   /** Extends or creates the device's session. Returns undefined if the user is disabled or deleted. */

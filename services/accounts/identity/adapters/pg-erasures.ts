@@ -1,4 +1,5 @@
 /** Erases accounts from PostgreSQL and keeps a record of each erasure. */
+import type { OnDisabled } from '../ports.ts';
 import { getApplicationOfId } from '../../../../core/application.ts';
 import { encodeUuid, type UserId } from '../../../../core/ids.ts';
 import { getSystemUser } from '../../../../core/system-user.ts';
@@ -164,10 +165,17 @@ export class PgErasures implements ErasureStore {
   readonly queue: ErasureStore['queue'];
   readonly #database: Database;
   readonly #encryption: NameEncryption;
+  readonly #onDisabled: OnDisabled | undefined;
   readonly #migrations: readonly Migration[];
 
   /** `migrations` are the migrations that created the account tables. */
-  constructor(database: Database, sealing: NameEncryption, migrations: readonly Migration[]) {
+  constructor(
+    database: Database,
+    sealing: NameEncryption,
+    migrations: readonly Migration[],
+    onDisabled?: OnDisabled,
+  ) {
+    this.#onDisabled = onDisabled;
     this.#database = database;
     this.#encryption = sealing;
     this.#migrations = migrations;
@@ -206,7 +214,9 @@ export class PgErasures implements ErasureStore {
       ...times,
       row.isSpammer === true,
     ];
-    return (await this.#database.query(BEGIN, values)).length === 1;
+    const hasBegun = (await this.#database.query(BEGIN, values)).length === 1;
+    if (hasBegun) await this.#onDisabled?.([userId]);
+    return hasBegun;
   }
 
   async find(userId: UserId): Promise<ErasureRow | undefined> {

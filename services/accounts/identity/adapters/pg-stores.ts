@@ -3,7 +3,7 @@
  * closed together. Each store method is atomic. Stores convert backend failures to BACKEND_UNAVAILABLE.
  */
 import { PgAuditStore } from '../../audit/pg-audit-store.ts';
-import type { KeyWrap } from '../ports.ts';
+import type { KeyWrap, OnDisabled } from '../ports.ts';
 import { Database, type DatabaseOptions } from '../../../../platform/database/database.ts';
 import { migrate } from '../../../../platform/database/migrate.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
@@ -39,6 +39,7 @@ type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {
   /** Unwraps the key that encrypts names at rest. */
   readonly keyWrap: KeyWrap;
   readonly lastSeenStepMs?: number;
+  readonly onDisabled?: OnDisabled | undefined;
 };
 
 export class PgStores {
@@ -81,8 +82,8 @@ export class PgStores {
     this.#encryption = sealing;
     this.#keyWrap = options.keyWrap;
     this.accounts = new PgAccounts(database, sealing, options.lastSeenStepMs);
-    this.administration = new PgAdministration(database, sealer);
-    this.appUsers = new PgAppUsers(database, sealing);
+    this.administration = new PgAdministration(database, sealer, options.onDisabled);
+    this.appUsers = new PgAppUsers(database, sealing, options.onDisabled);
     this.applications = new ApplicationTable(database, sealer);
     this.claims = new PgClaims(database, sealer);
     this.inviteQueue = new PgInviteQueue(database, sealer);
@@ -100,7 +101,7 @@ export class PgStores {
     this.providerLinks = new PgProviderLinks(database, sealer);
     this.signupRequests = new PgSignupRequests(database, sealing);
     this.setup = new PgSetup(database, sealing);
-    this.erasures = new PgErasures(database, sealing, MIGRATIONS);
+    this.erasures = new PgErasures(database, sealing, MIGRATIONS, options.onDisabled);
     this.holds = new PgHolds(database, sealer);
     this.keyedRequests = new PgKeyedRequests(database, sealer);
     this.factors = new PgFactors(database, sealer);
