@@ -55,8 +55,6 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   database: { ...DATABASE_OUTAGE, apply: ({ site }) => drop(site, HOST_IDS, matchPort(5432)) },
   'database-and-restart': {
     ...DATABASE_OUTAGE,
-    // The node's services move to nodes that cannot check whether their senders are disabled.
-    disables: [...DATABASE_OUTAGE.disables, 'publish', 'subscribe'],
     target: 'standby',
     apply: async ({ site, host }) => {
       const repair = drop(site, HOST_IDS, matchPort(5432));

@@ -17,6 +17,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export async function measureAvailability(
   faults: readonly string[],
   checkout: string = ROOT,
+  slowdown = 1,
 ): Promise<RunResult> {
   installPrograms();
   const folder = mkdtempSync(join(tmpdir(), 'parley-ha-'));
@@ -30,7 +31,7 @@ export async function measureAvailability(
     'unshare',
     [...namespaces, ...init, ...program, folder, checkout, ...faults],
     {
-      env: { ...CLEAN_ENV, PARLEY_ELECTION_TIMEOUT_MS },
+      env: { ...CLEAN_ENV, PARLEY_ELECTION_TIMEOUT_MS, PROBE_SLOWDOWN: String(slowdown) },
       stdio: ['ignore', 'ignore', 'inherit'],
     },
   );

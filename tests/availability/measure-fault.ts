@@ -4,7 +4,7 @@ import type { Fault } from './faults.ts';
 import { HOST_IDS, PATIENT } from './hosts.ts';
 import type { Installation } from './installation.ts';
 import { sumSeconds, toSeconds, type Period } from './outage.ts';
-import { OPERATIONS, type Operation, type Probes } from './probes.ts';
+import { getSlowMs, OPERATIONS, type Operation, type Probes } from './probes.ts';
 import { fetchNodeStates } from './proxies.ts';
 import type { FaultResult, Seconds } from './report.ts';
 import type { Workload } from './workload.ts';
@@ -14,6 +14,8 @@ const FAULT_MS_MIN = 8000;
 const FAULT_MS_MAX = 20_000;
 /** An operation has recovered when it has worked for this long. */
 const STABLE_MS = 2000;
+/** On a busy machine, an operation can stay slow. After this long, any success counts as its recovery. */
+const SETTLE_MS_MAX = 20_000;
 /** docs/operate/clustering.md tells operators to allow this many. */
 const CONNECTIONS_MAX = 40;
 const SOCKETS_PER_HOST = 3;
@@ -63,7 +65,7 @@ export async function measureFault(
 
   await site.database.waitUntilReplicated();
   await site.waitUntilServing();
-  await waitForRecovery(probes, STABLE_MS);
+  await waitForRecovery(probes, toMs, STABLE_MS);
   await stopProbes(workload, probes);
   clearInterval(observer);
 
@@ -92,7 +94,7 @@ async function startProbes(
   host: number,
 ): Promise<Probes | undefined> {
   const probes = await workload.start();
-  await waitForRecovery(probes, 0);
+  await waitForRecovery(probes, 0, 0);
   const connections = await site.readMetric(host, /^parley_gateway_connections\b/);
   if (connections >= SOCKETS_PER_HOST && !workload.hasReconnected) return probes;
   await stopProbes(workload, probes);
@@ -127,12 +129,16 @@ function listFailing(probes: Probes, withinMs: number): Operation[] {
   );
 }
 
-async function waitForRecovery(probes: Probes, stableMs: number): Promise<void> {
+async function waitForRecovery(probes: Probes, sinceMs: number, stableMs: number): Promise<void> {
   const describe = (operation: Operation): string =>
     `${operation} (${probes.listAttempts(operation).findLast(({ error }) => error)?.error ?? 'slow'})`;
+  const startMs = performance.now();
   const recovered = new Set<Operation>();
   const listRemaining = (): Operation[] => {
-    const failing = listFailing(probes, stableMs);
+    const slow = performance.now() - startMs < SETTLE_MS_MAX ? listFailing(probes, stableMs) : [];
+    const failing = OPERATIONS.filter(
+      (name) => slow.includes(name) || !probes.hasSucceededSince(name, sinceMs),
+    );
     // On a busy machine, some operation may be slow at any given time.
     for (const operation of OPERATIONS) if (!failing.includes(operation)) recovered.add(operation);
     return failing.filter((operation) => !recovered.has(operation));
@@ -169,12 +175,18 @@ function summarize(
   fault: Period,
   promotedMs: number | undefined,
 ): Omit<FaultResult, 'untilRepaired' | 'connections' | 'problems'> {
-  const measureWorstClient = (measure: (periods: readonly Period[]) => number): Seconds =>
+  const measureWorstClient = (
+    measure: (periods: readonly Period[], name: Operation) => number,
+  ): Seconds =>
     Object.fromEntries(
-      OPERATIONS.map((name) => [name, Math.max(...probes.listOutages(name).map(measure))]),
+      OPERATIONS.map((name) => [
+        name,
+        Math.max(...probes.listOutages(name).map((periods) => measure(periods, name))),
+      ]),
     );
-  const measureReturn = (periods: readonly Period[], sinceMs: number): number => {
-    const last = periods.findLast(({ fromMs }) => fromMs < fault.toMs);
+  const measureReturn = (periods: readonly Period[], name: Operation, sinceMs: number): number => {
+    // An attempt that became slow only after the repair counts toward `afterRepair`.
+    const last = periods.findLast(({ fromMs }) => fromMs + getSlowMs(name) < fault.toMs);
     return toSeconds(Math.max(0, (last?.toMs ?? 0) - sinceMs));
   };
   const afterRepair = { fromMs: fault.toMs, toMs: performance.now() };
@@ -189,8 +201,19 @@ function summarize(
     afterRepair: measureWorstClient((periods) => sumSeconds(periods, afterRepair)),
     ...(promotedMs !== undefined && {
       promotionSeconds: toSeconds(promotedMs - fault.fromMs),
-      afterPromotion: measureWorstClient((periods) => measureReturn(periods, promotedMs)),
+      afterPromotion: measureWorstClient((periods, name) =>
+        measureReturn(periods, name, promotedMs),
+      ),
     }),
+    periods: OPERATIONS.flatMap((name) =>
+      probes
+        .listOutages(name)
+        .flat()
+        .map(
+          ({ fromMs, toMs }) =>
+            `${name} ${toSeconds(fromMs - fault.fromMs)} to ${toSeconds(toMs - fault.fromMs)}`,
+        ),
+    ),
     errors: [...new Set(errors)],
   };
 }

@@ -19,6 +19,8 @@ export const OPERATIONS = [
 ] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
+/** The nightly test shares its machine, so it stretches the intervals and the limits by this factor. */
+const SLOWDOWN = Number(process.env['PROBE_SLOWDOWN'] ?? 1);
 const SLOW_MS = 1000;
 /** A healthy server gathers notifications for up to two seconds. */
 const SLOW_PUSH_MS = 3000;
@@ -26,6 +28,10 @@ const SLOW_PUSH_MS = 3000;
 interface Probe {
   readonly operation: Operation;
   readonly attempts: Attempt[];
+}
+
+export function getSlowMs(operation: Operation): number {
+  return SLOWDOWN * (operation === 'push' ? SLOW_PUSH_MS : SLOW_MS);
 }
 
 export class Probes {
@@ -54,14 +60,15 @@ export class Probes {
   ): void {
     const record = this.add(operation);
     // Slightly different intervals keep the clients from acting in step.
-    this.#timers.push(setInterval(() => record(attempt()), intervalMs - this.#timers.length));
+    this.#timers.push(
+      setInterval(() => record(attempt()), SLOWDOWN * intervalMs - this.#timers.length),
+    );
   }
 
   /** Returns the outages of each client. */
   listOutages(operation: Operation): readonly (readonly Period[])[] {
-    const slowMs = operation === 'push' ? SLOW_PUSH_MS : SLOW_MS;
     return this.#select(operation).map(({ attempts }) =>
-      findOutages(attempts, slowMs, performance.now()),
+      findOutages(attempts, getSlowMs(operation), performance.now()),
     );
   }
 
@@ -77,6 +84,16 @@ export class Probes {
       this.listOutages(operation)
         .flat()
         .every(({ toMs }) => toMs <= sinceMs)
+    );
+  }
+
+  /** Returns true if every client has completed an attempt that began after that time, however slowly. */
+  hasSucceededSince(operation: Operation, sinceMs: number): boolean {
+    return this.#select(operation).every(({ attempts }) =>
+      attempts.some(
+        ({ startMs, endMs, error }) =>
+          startMs >= sinceMs && endMs !== undefined && error === undefined,
+      ),
     );
   }
 

@@ -16,6 +16,8 @@ export interface FaultResult {
   readonly afterPromotion?: Seconds;
   /** The most database connections of one node. */
   readonly connections: number;
+  /** Every client's outages, in seconds since the fault began. */
+  readonly periods: readonly string[];
   /** The errors that clients saw. */
   readonly errors: readonly string[];
   /** Violations that no fault excuses. */
