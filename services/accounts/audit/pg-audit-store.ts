@@ -89,6 +89,8 @@ const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
 const NOTHING = new Uint8Array(16);
 /** If another session holds the lock for longer than this, the database is treated as unavailable. */
 const LOCK_MS = 5_000;
+/** A node that vanishes with the lock loses it before the other nodes' audited calls time out. */
+const SILENCE_MS_MAX = LOCK_MS - 1_000;
 const STRETCH_ENTRIES = 5_000;
 const PRUNED_AT_ONCE = 10_000;
 /**
@@ -216,7 +218,9 @@ export class PgAuditStore implements AuditStore {
   /** Serializes writers across all nodes. */
   #withHead<T>(work: (session: DatabaseSession, head: Head) => Promise<T>): Promise<T> {
     return runShortTransaction(this.#database, async (session) => {
-      await session.run(`set local lock_timeout = ${LOCK_MS}`);
+      await session.run(
+        `set local lock_timeout = ${LOCK_MS}; set local idle_in_transaction_session_timeout = ${SILENCE_MS_MAX}`,
+      );
       const begins = { begins: NOTHING, ends: NOTHING };
       await session.run(
         `insert into audit_head (head_id, begins, ends, hash) values (1, $1, $2, $3)

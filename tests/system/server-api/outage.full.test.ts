@@ -113,7 +113,7 @@ describe('backend sends without PostgreSQL', () => {
   it('continue on a node whose database goes silent, except with a token that another node then revokes', async () => {
     const [kept, revoked] = [await useNewToken(second), await useNewToken(second)];
     proxy.cut('silent');
-    await revoked.revoke();
+    assert.equal((await revoked.revoke()).code, undefined);
     assert.equal((await send(kept.client)).status, 200);
     await waitForOutage(second);
     assert.equal((await send(kept.client)).status, 200);
