@@ -139,10 +139,7 @@ export class DatabaseServer {
       },
       drop: (probe) => (standbys.has(probe) ? undefined : this.#dropProbe(probe)),
       isStopped: () => this.#pools.size === 0,
-      waitHeadStart: () =>
-        sleep(this.#outage?.allowsReads === false ? RETRY_MS : HEAD_START_MS, undefined, {
-          ref: false,
-        }),
+      waitHeadStart: () => sleep(HEAD_START_MS, undefined, { ref: false }),
       waitRetry: () => sleep(RETRY_MS, undefined, { ref: false }),
     });
     for (const probe of standbys) this.#dropProbe(probe);

@@ -90,10 +90,11 @@ export class FailoverPool {
     if (this.#needsSearch) await this.checkServer();
     // Otherwise the call could receive an idle connection that is closing.
     await this.#dropping;
+    const { host } = this.server;
     try {
       return await this.#pool.connect();
     } catch {
-      await this.checkServer();
+      await (host === this.server.host ? this.checkServer() : this.#dropping);
       return this.#pool.connect();
     }
   }

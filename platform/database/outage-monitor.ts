@@ -40,6 +40,7 @@ export class OutageMonitor {
   #probe: Promise<boolean> | undefined;
   #isWatching = false;
   #isSuspected = false;
+  #hasResponded = false;
   #isStopped = false;
 
   constructor(options: OutageMonitorOptions) {
@@ -108,11 +109,14 @@ export class OutageMonitor {
 
   async #checkReads(): Promise<void> {
     const { pool } = this.#database;
-    const allowsReads = await Promise.race([
+    const responds = await Promise.race([
       pool.checkServer().then(() => true, isConnectionLimit),
       sleep(RESPONSE_MS, false, { ref: false }),
     ]);
     const { outage } = pool.server;
+    // A server that has just returned gets one probe first. If all pools reconnected now, they could make it time out.
+    const allowsReads = responds && (outage?.allowsReads === true || this.#hasResponded);
+    this.#hasResponded = responds;
     if (outage !== undefined) pool.server.setOutage({ ...outage, allowsReads });
   }
 }
