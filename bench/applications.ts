@@ -34,7 +34,7 @@ export function signInUsers(backend: Api, count: number): Promise<Account[]> {
   });
 }
 
-function createApi(base: string, token: string): Api {
+export function createApi(base: string, token: string): Api {
   return async <T>(path: string, body: object, method = 'POST'): Promise<T> => {
     const response = await call(base, method, `./${path}`, { body, token });
     const { results = [] } = response.body as { results?: { error?: object }[] };

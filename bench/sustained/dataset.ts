@@ -6,11 +6,11 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createGroup, createUsers, mapParallel, type Account } from '../accounts.ts';
+import { mapParallel, type Account } from '../accounts.ts';
+import { createApi, type Api } from '../applications.ts';
 import { fetchSearchLag } from '../fleet.ts';
 import { copyFolder } from '../machine.ts';
 import { listenForPushes, registerDevices } from '../push-service.ts';
-import { toDirectTarget } from '../send-load.ts';
 import { startServer, type ServerUnderLoad } from '../server-process.ts';
 
 /** The online users of a community. */
@@ -26,6 +26,10 @@ const INDEXING_MS_MAX = 120_000;
 const SETTINGS = { PARLEY_PUSH_PRIVATE: 'on' };
 /** Version 0.5.0 would leave the first messages to be indexed during a run. */
 const CREATION_SETTINGS = { PARLEY_RATE_LIMITS: 'off', PARLEY_SEARCH_LAZY_RATE: '10000000' };
+
+interface Created {
+  readonly conversationId: string;
+}
 
 export interface Conversation {
   readonly id: string;
@@ -88,7 +92,18 @@ function getTemplate(folder: string): string {
 
 async function createDataset(server: ServerUnderLoad, count: number): Promise<Dataset> {
   const createdMs = Date.now();
-  const communities = await mapParallel(count, (i) => createCommunity(server.url, i), 2);
+  const backend = createApi(
+    `${server.url}/v1/server/`,
+    await server.createServiceToken('server,act_as'),
+  );
+  const create = (i: number): Promise<Community> => {
+    if (i % 10 === 0)
+      process.stderr.write(
+        `${i * COMMUNITY_USERS} users after ${Math.round((Date.now() - createdMs) / 1000)} s\n`,
+      );
+    return createCommunity(backend, i);
+  };
+  const communities = await mapParallel(count, create, 2);
   await sleep(SETTLE_MS);
   const service = await listenForPushes(() => undefined);
   await registerDevices(server.url, listPushAccounts(communities), service.url).finally(
@@ -103,42 +118,62 @@ async function createDataset(server: ServerUnderLoad, count: number): Promise<Da
 }
 
 /** A fifth of the recipients are offline, in both DMs and groups. */
-async function createCommunity(url: string, index: number): Promise<Community> {
-  const online = await createUsers(url, `online${index}_`, COMMUNITY_USERS);
-  const offline = await createUsers(url, `offline${index}_`, OFFLINE_USERS);
-  const create = async (places: number[], offlinePlaces: number[]): Promise<Conversation> => {
-    const indexes = places.map((i) => i % COMMUNITY_USERS);
-    const members = [
-      ...indexes.map((i) => online[i]),
-      ...offlinePlaces.map((i) => offline[i % OFFLINE_USERS]),
-    ] as Account[];
-    const id = await (members.length === 2 ? createDirect : createGroup)(url, members);
-    return { id, online: indexes, offlineMembers: offlinePlaces.length };
-  };
-  const directs = await mapParallel(DIRECTS, (i) =>
-    i % 5 === 0 ? create([i], [i / 5]) : create([i, i + 1 + Math.floor(i / COMMUNITY_USERS)], []),
+async function createCommunity(backend: Api, index: number): Promise<Community> {
+  const callBatch = async <T>(route: string, body: object): Promise<T[]> =>
+    (await backend<{ results: T[] }>(route, body)).results;
+  const ids = Array.from(
+    { length: COMMUNITY_USERS + OFFLINE_USERS },
+    (_, i) => `user-${index}-${i}`,
   );
-  const groups = await mapParallel(GROUPS, (i) => {
-    const offlinePlaces = i % 5 === 0 ? [i] : [i, i + 1];
-    const length = GROUP_MEMBERS - offlinePlaces.length;
-    return create(
-      Array.from({ length }, (_, k) => 2 * i + k),
-      offlinePlaces,
-    );
+  await callBatch('users:batchUpsert', { users: ids.map((id) => ({ id, name: id })) });
+  const issued = await callBatch<{ tokens: Account }>('tokens:batchIssue', {
+    requests: ids.map((user) => ({ user, refreshable: true })),
   });
-  return { online, offline, directs, groups };
+  const directs = await callBatch<{ commit: Created }>('messages:batchSend', {
+    messages: Array.from({ length: DIRECTS }, (_, i) => {
+      const [sender, recipient] = listDirectMembers(i).map((member) => ids[member]);
+      return { sender, recipient, text: 'Hello', idempotencyKey: randomUUID() };
+    }),
+  });
+  const groups = await callBatch<{ conversation: Created }>('conversations:batchUpsert', {
+    conversations: Array.from({ length: GROUPS }, (_, i) => ({
+      key: `group-${index}-${i}`,
+      name: 'Group',
+      members: listGroupMembers(i).map((member) => ({ user: ids[member] })),
+    })),
+  });
+  const accounts = issued.map(({ tokens }) => tokens);
+  return {
+    online: accounts.slice(0, COMMUNITY_USERS),
+    offline: accounts.slice(COMMUNITY_USERS),
+    directs: directs.map(({ commit }, i) => toConversation(commit, listDirectMembers(i))),
+    groups: groups.map(({ conversation }, i) => toConversation(conversation, listGroupMembers(i))),
+  };
 }
 
-async function createDirect(url: string, [from, to]: readonly Account[]): Promise<string> {
-  const { status, body } = await call(
-    url,
-    'POST',
-    `/v1/conversations/${toDirectTarget(to)}/messages`,
-    {
-      token: from?.accessToken ?? '',
-      body: { clientMessageId: randomUUID(), body: { message: { text: { body: 'Hello' } } } },
-    },
+function listDirectMembers(i: number): number[] {
+  return i % 5 === 0
+    ? toMembers([i], [i / 5])
+    : toMembers([i, i + 1 + Math.floor(i / COMMUNITY_USERS)], []);
+}
+
+function listGroupMembers(i: number): number[] {
+  const offline = i % 5 === 0 ? [i] : [i, i + 1];
+  return toMembers(
+    Array.from({ length: GROUP_MEMBERS - offline.length }, (_, k) => 2 * i + k),
+    offline,
   );
-  if (status !== 201) throw new TypeError(`cannot create a DM: ${status} ${JSON.stringify(body)}`);
-  return String(body['conversationId']);
+}
+
+/** Returns indexes into a community's accounts, in which the offline users come last. */
+function toMembers(online: readonly number[], offline: readonly number[]): number[] {
+  return [
+    ...online.map((i) => i % COMMUNITY_USERS),
+    ...offline.map((i) => COMMUNITY_USERS + (i % OFFLINE_USERS)),
+  ];
+}
+
+function toConversation({ conversationId }: Created, members: readonly number[]): Conversation {
+  const online = members.filter((member) => member < COMMUNITY_USERS);
+  return { id: conversationId, online, offlineMembers: members.length - online.length };
 }
