@@ -118,9 +118,13 @@ const REACHED = `d.push_provider <> '' and u.suspended_at is null and exists (
 const SESSIONS =
   'select 1 from sessions s where s.user_id = d.user_id and s.device_id = d.device_id';
 const REGISTERING = `${SESSIONS} and s.session_id = coalesce(${PUSH_SESSION}, s.session_id)`;
-/** The SSO session limit also revokes the sessions that it expires, to close their connections. */
-const AT_SSO_LIMIT = `s.expires_at <= s.revoked_at and exists (select 1 from provider_accounts p
-  where p.user_id = s.user_id and p.is_locked and p.limited_since is not null)`;
+/**
+ * The SSO session limit revokes sessions just after it expires them, to close their connections. The user may have signed
+ * in on another device since, which unlocks the account. A lock without `limited_since` is a rejection.
+ */
+const AT_SSO_LIMIT = `s.revoked_at between s.expires_at and s.expires_at + interval '1 minute'
+  and exists (select 1 from provider_accounts p
+    where p.user_id = s.user_id and (not p.is_locked or p.limited_since is not null))`;
 /** Matches a device if the session that registered it has expired without a revocation, and it has not signed in again. */
 export const EXPIRED: string = `d.push_provider <> '' and u.suspended_at is null
   and exists (${REGISTERING} and (s.expires_at <= now() or s.refresh_expires_at <= now()))

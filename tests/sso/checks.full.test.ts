@@ -224,7 +224,10 @@ describe('checks with the identity provider', () => {
     await node.identity.revokeSession(toCaller(stolen), 'current');
     await updateLinks(`limited_since = now() - interval '2 days'`);
     await check();
-    assert.deepEqual(await query(expired), [{ device_id: toUuid('dev', phone.deviceId) }]);
+    const notified = [{ device_id: toUuid('dev', phone.deviceId) }];
+    assert.deepEqual(await query(expired), notified);
+    await signIn({ grant: undefined });
+    assert.deepEqual(await query(expired), notified, 'after a sign-in on another device');
     await fresh.stores.providerLinks.lock(phone.userId);
     assert.deepEqual(await query(expired), []);
   });
