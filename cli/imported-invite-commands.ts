@@ -48,7 +48,7 @@ function mailCommand(): Command {
   const command = new Command('mail')
     .description('queue invitation emails, which the server sends in the background')
     .argument('[users...]', 'usernames or IDs; by default, everyone who has not had an email')
-    .option('--language <language>', 'email language: en or de', 'en');
+    .option('--language <language>', 'email language, such as en or de', 'en');
   return withJson(command).action(
     async (users: string[], options: JsonOption & { language: string }) => {
       const request = { language: options.language, resend: users.length > 0 };

@@ -64,7 +64,7 @@ function mailCommand(): Command {
   const command = new Command('mail')
     .description('email a single-use invite link to each address')
     .argument('<addresses...>', 'email addresses, or a pasted list in quotes')
-    .option('--language <language>', 'email language: en or de', 'en')
+    .option('--language <language>', 'email language, such as en or de', 'en')
     .option(
       '--expires <duration>',
       `lifetime, such as 12h, 7d or never (default: ${MAILED_DAYS}d)`,

@@ -21,7 +21,7 @@ const ORDER = splitWords({
   api: `validation methods codecs routines roles sync spam policy presence encryption media conversations search
     messages bots dispatch store-client admission runtime`,
   platform:
-    'system outbound database data-directory config postgres redis jobs journal broker-client service',
+    'i18n system outbound database data-directory config postgres redis jobs journal broker-client service',
   services: 'media accounts push indexes backend team import-export recovery',
   cluster: 'links membership join local',
   server: 'monitoring accounts operator routes threads live workers edge *',

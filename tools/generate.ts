@@ -12,6 +12,7 @@ import { loadEmojiNames } from '../core/markup/emoji-names.ts';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
 import { renderConfigDocument } from '../platform/config/config-document.ts';
 import { generateApiTexts } from './api-texts.ts';
+import { generateCatalogModules } from './catalogs/modules.ts';
 import { cliDocument } from './references/cli.ts';
 import { metricsDocument } from './references/metrics.ts';
 import { readProtoComments } from './references/proto-comments.ts';
@@ -142,6 +143,11 @@ async function main(): Promise<void> {
     ['clients/react/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/sdk/src/markup/parser.ts', generateCopy('core/markup/parser.ts')],
     ['clients/react/src/emoji/name-table.ts', generateEmojiNames()],
+    ['clients/react/src/i18n/catalog.ts', generateCopy('core/i18n/catalog.ts')],
+    ['clients/react/src/i18n/languages.ts', generateCopy('core/i18n/languages.ts')],
+    ['clients/mobile/src/i18n/catalog.ts', generateCopy('core/i18n/catalog.ts')],
+    ['clients/mobile/src/i18n/languages.ts', generateCopy('core/i18n/languages.ts')],
+    ...generateCatalogModules(),
     ['clients/web/src/admin/contract.ts', generateConsoleContract()],
     ['docs/reference/errors.md', generateErrorsDocument(rules)],
     ['docs/reference/configuration.md', renderConfigDocument()],

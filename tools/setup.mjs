@@ -99,7 +99,10 @@ function buildClients(log) {
     node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk', '--noCheck']);
   });
   step(...react, () => runVite('clients/react', 'Building the React components ...', log));
-  step(...web, () => runVite('clients/web', 'Building the web client ...', log));
+  step(...web, () => {
+    node('tools/catalogs/main.ts', ['--check']);
+    runVite('clients/web', 'Building the web client ...', log);
+  });
   rmSync(WEB_STATUS, { force: true });
 }
 

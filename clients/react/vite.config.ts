@@ -11,6 +11,7 @@ export default defineConfig({
       load: (id) => (id.endsWith('.css') ? '' : undefined),
     },
   ],
+  json: { namedExports: false, stringify: true },
   oxc: { jsx: { development: false } },
   build: {
     outDir: 'dist/esm',

@@ -6,10 +6,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { build, defineConfig, type Plugin } from 'vite';
+import { pickStrings } from './pick-strings.ts';
 import base from './vite.config.ts';
 
 const HASHED = 'parley-chat/[name]-[hash].js';
 const NOTICE = '/*! Parley, Apache-2.0. Third-party licenses: licenses.txt on this server */';
+const FRAME_KEYS = 'chat close unread loading chatNotLoaded tryAgain chatUpdated reload';
 const OPTIONS = { emptyOutDir: false, target: 'es2023', cssMinify: true };
 
 export default defineConfig({
@@ -52,7 +54,10 @@ function buildLoader(): Plugin {
         configFile: false,
         publicDir: false,
         logLevel: 'error',
-        define: { CHAT_FILES: JSON.stringify([...needed].map(({ fileName }) => fileName)) },
+        define: {
+          CHAT_FILES: JSON.stringify([...needed].map(({ fileName }) => fileName)),
+          FRAME_STRINGS: pickStrings(import.meta.dirname, FRAME_KEYS),
+        },
         build: {
           ...OPTIONS,
           outDir: dir,

@@ -1,20 +1,32 @@
 /**
  * Writes the emoji picker's data for the given languages to public/emoji, from a copy of the emojibase-data package:
  * `node emoji-data.mjs <folder of emojibase-data> en de`. The package is 50 MB, so it is not an installed dependency.
+ * For a language that it lacks, such as Arabic, put cldr-annotations-full and cldr-annotations-derived-full next to it.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const [from, ...languages] = process.argv.slice(2);
 if (from === undefined || languages.length === 0)
   throw new Error('usage: node emoji-data.mjs <folder of emojibase-data> <language> …');
 
+const read = (path) => JSON.parse(readFileSync(join(from, path), 'utf8'));
 for (const language of languages) {
-  const read = (name) => JSON.parse(readFileSync(join(from, language, name), 'utf8'));
+  const all = existsSync(join(from, language)) ? read(`${language}/data.json`) : annotate(language);
   const to = join(import.meta.dirname, 'public/emoji', language);
   mkdirSync(to, { recursive: true });
-  const write = (name, value) => writeFileSync(join(to, name), `${JSON.stringify(value)}\n`);
-  write('data.json', read('data.json').filter(isShown).map(slim));
+  writeFileSync(join(to, 'data.json'), `${JSON.stringify(all.filter(isShown).map(slim))}\n`);
+}
+
+function annotate(language) {
+  const load = (name, kind) => read(`../${name}-full/${kind}/${language}/annotations.json`)[kind];
+  const plain = load('cldr-annotations', 'annotations').annotations;
+  const derived = load('cldr-annotations-derived', 'annotationsDerived').annotations;
+  return read('en/data.json').map((emoji) => {
+    const key = emoji.emoji.replaceAll('\ufe0f', '');
+    const { tts = [emoji.label], default: tags } = plain[key] ?? derived[key] ?? {};
+    return { ...emoji, label: tts[0], tags };
+  });
 }
 
 function isShown(emoji) {

@@ -4,28 +4,10 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import { build, defineConfig, type Plugin } from 'vite';
+import { pickStrings } from '../react/pick-strings.ts';
 import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 
 const WORKER = 'service-worker';
-const SESSION = '/src/account/session.tsx';
-const LISTS = ['/src/list/list-pane.tsx', '/src/sidebar/workspace-pane.tsx'];
-/** The SDK's modules in the first load that lazy screens also import. */
-const SDK_MODULES = [
-  'client',
-  'lazy-e2ee',
-  'storage/indexeddb',
-  'tabs/shared-tabs',
-  'media/aes-gcm',
-  'media/bytes',
-  'media/client-files',
-  'media/put-part',
-  'protocol/poll',
-  'workspace/attach-link-card',
-  'workspace/conversation-summaries',
-  'workspace/unread-conversations',
-];
-/** The name of the chunk that each module of the first load belongs to. */
-const chunks = new Map<string, string>();
 
 export default defineConfig({
   root: import.meta.dirname,
@@ -33,12 +15,14 @@ export default defineConfig({
     react(),
     preloadFont(),
     listFiles(),
-    groupFirstLoad(),
+    preloadLanguage(),
     bundleSdk(),
     bundleElement(),
     copyPdfJs(),
     writeLicenses(),
   ],
+  json: { namedExports: false, stringify: true },
+  define: { WORKER_STRINGS: pickStrings(import.meta.dirname, 'pushedMessage pushedCall') },
   build: {
     outDir: 'dist',
     emptyOutDir: true,
@@ -56,9 +40,14 @@ export default defineConfig({
       },
       output: {
         codeSplitting: {
-          groups: [{ name: (id) => chunks.get(id) ?? null }],
-          includeDependenciesRecursively: false,
+          groups: [
+            // Otherwise, each lazy screen splits the code that it shares with these screens into small files.
+            { name: 'start', test: /\/web\/src\/main\.tsx$/ },
+            { name: 'invite', test: /\/web\/src\/account\/invite-page\.tsx$/ },
+            { name: 'chat', test: /\/web\/src\/account\/session\.tsx$/ },
+          ],
         },
+        chunkFileNames: (chunk) => `assets/${nameChunk(chunk.facadeModuleId ?? '')}-[hash].js`,
         // The service worker needs a stable URL at the root, so that its scope covers all pages.
         entryFileNames: ({ name }) => (name === WORKER ? '[name].js' : 'assets/[name]-[hash].js'),
       },
@@ -66,48 +55,34 @@ export default defineConfig({
   },
 });
 
-/**
- * Puts the modules of the first load into a few chunks. Otherwise, each lazy screen splits the modules that it shares
- * with the first load into small files, which compress poorly. A chunk imports only those listed before it.
- */
-function groupFirstLoad(): Plugin {
+/** The service worker recognizes catalogs by their names. */
+function nameChunk(id: string): string {
+  const [, folder, language] = /\/i18n\/(messages|console)\/([\w-]+)\.json$/.exec(id) ?? [];
+  return folder ? `${folder === 'console' ? 'admin-' : ''}language-${language}` : '[name]';
+}
+
+/** Adds a tiny script that requests the likely language, so that its download does not wait for the app's code. */
+function preloadLanguage(): Plugin {
   return {
-    name: 'parley:group-first-load',
-    buildEnd() {
-      const ids = [...this.getModuleIds()];
-      const find = (...endings: string[]): string[] =>
-        ids.filter((id) => endings.some((ending) => id.endsWith(ending)));
-      const getImports = (id: string): readonly string[] =>
-        this.getModuleInfo(id)?.importedIds ?? [];
-      const collect = (from: readonly string[], getNext = getImports): Set<string> => {
-        const found = new Set(from);
-        for (const id of found) for (const next of getNext(id)) found.add(next);
-        return found;
-      };
-      // The SDK's index also exports code that only lazy screens use, so the search stops at the SDK.
-      const collectOwn = (from: readonly string[]): string[] =>
-        [...collect(from, (id) => (id.includes('/sdk/') ? [] : getImports(id)))].filter(
-          (id) => !id.includes('/sdk/'),
+    name: 'parley:preload-language',
+    generateBundle: {
+      order: 'post',
+      handler(_options, bundle) {
+        const files = Object.keys(bundle).filter((file) => file.startsWith('assets/language-'));
+        const source = `try {
+  const find = (tag) => ${JSON.stringify(files)}.filter((file) => file.slice(0, -12).endsWith('/language-' + tag));
+  const tags = [localStorage['parley.language'], ...navigator.languages.flatMap((tag) => [tag, tag.split('-')[0]]), 'en'];
+  for (const file of tags.map(find).find((found) => found.length))
+    document.head.append(Object.assign(document.createElement('link'), { rel: 'modulepreload', href: '/' + file }));
+} catch {}`;
+        const file = this.getFileName(this.emitFile({ type: 'asset', name: 'early.js', source }));
+        const page = bundle['index.html'];
+        if (page?.type !== 'asset') throw new Error('the build has no index.html');
+        page.source = String(page.source).replace(
+          '<script',
+          `<script async src="/${file}"></script>$&`,
         );
-      const entries = ids.filter((id) => this.getModuleInfo(id)?.isEntry);
-      const otherPages = collect(entries.filter((id) => !id.endsWith('/index.html')));
-      const outside = collect(entries, (id) =>
-        id.endsWith(SESSION)
-          ? []
-          : [...getImports(id), ...(this.getModuleInfo(id)?.dynamicallyImportedIds ?? [])],
-      );
-      const chat = collectOwn(find(SESSION));
-      const [messenger = [], workspace = []] = LISTS.map((list) => collectOwn(find(list)));
-      const inBoth = messenger.filter((id) => workspace.includes(id));
-      const groups = {
-        start: collect(getImports(find('/src/main.tsx')[0] ?? '')),
-        client: collect(find(...SDK_MODULES.map((name) => `/sdk/dist/${name}.js`))),
-        common: [...chat, ...inBoth].filter((id) => outside.has(id) && !id.endsWith(SESSION)),
-        chat: [...chat, ...inBoth].filter((id) => !outside.has(id)),
-      };
-      for (const [name, members] of Object.entries(groups))
-        for (const id of members)
-          if (!chunks.has(id) && !otherPages.has(id) && !id.endsWith('.css')) chunks.set(id, name);
+      },
     },
   };
 }
@@ -204,7 +179,7 @@ function preloadFont(): Plugin {
 }
 
 /** Matches the admin console's files, which are useless without the server. */
-const OF_CONSOLE = /^assets\/(?:\w\w-)?admin-/;
+const OF_CONSOLE = /^assets\/admin-/;
 
 /** Gives the service worker the list of files needed to start offline. */
 function listFiles(): Plugin {

@@ -3,7 +3,8 @@ import type { Admission } from '../../api/admission/admission.ts';
 import { ignoreReason } from '../../core/errors.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { UNSUBSCRIBE_PATH, type UnsubscribeCalls } from '../../services/push/email/contract.ts';
-import { getEmailStrings, type EmailStrings } from '../../services/push/email/email-strings.ts';
+import { getStrings, type ServerStrings } from '../../platform/i18n/strings.ts';
+import { getDirection } from '../../core/i18n/languages.ts';
 
 const HEADERS = {
   'content-type': 'text/html; charset=utf-8',
@@ -32,24 +33,29 @@ export class UnsubscribePage implements HttpService {
 
   async handle(exchange: HttpExchange): Promise<HttpResponse> {
     const { query } = exchange.request;
-    const strings = getEmailStrings(query.get('lang') ?? '');
+    const strings = getStrings(query.get('lang') ?? '');
     if (exchange.verb === 'GET') {
-      const form = `<form method="post"><button>${strings.unsubscribe}</button></form>`;
-      return renderPage(200, strings, strings.question, form);
+      const form = `<form method="post"><button>${strings.missedMessages.unsubscribe}</button></form>`;
+      return renderPage(200, strings, strings.missedMessages.question, form);
     }
     const isDone = await this.#admission
       .admitSignedLink(exchange, () => this.#calls.unsubscribeEmail(query.get('token') ?? ''))
       .then(() => true, ignoreReason('TOKEN_INVALID'));
     return isDone
-      ? renderPage(200, strings, strings.unsubscribed)
-      : renderPage(403, strings, strings.invalidLink);
+      ? renderPage(200, strings, strings.missedMessages.unsubscribed)
+      : renderPage(403, strings, strings.missedMessages.invalidLink);
   }
 }
 
 /** The page contains nothing from the request. */
-function renderPage(status: number, strings: EmailStrings, title: string, form = ''): HttpResponse {
+function renderPage(
+  status: number,
+  strings: ServerStrings,
+  title: string,
+  form = '',
+): HttpResponse {
   const body = `<!doctype html>
-<html lang="${strings.language}">
+<html lang="${strings.language}" dir="${getDirection(strings.language)}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>${title}</title>
@@ -58,7 +64,7 @@ function renderPage(status: number, strings: EmailStrings, title: string, form =
   h1 { font-size: 1.4rem }
   button { font: inherit; font-weight: 600; padding: 0.7rem 1.5rem; border: 0; border-radius: 2rem; color: #fff; background: #0a6570 }
 </style>
-<main><h1>${title}</h1><p>${strings.settingsNote}</p>${form}</main>
+<main><h1>${title}</h1><p>${strings.missedMessages.settingsNote}</p>${form}</main>
 </html>`;
   return { status, headers: HEADERS, body };
 }

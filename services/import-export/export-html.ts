@@ -1,10 +1,12 @@
 /**
  * Renders a user's data export as a page that any browser can open without a server. The page shows the content of the
- * accompanying JSON files, in English or German.
+ * accompanying JSON files, in the reader's language.
  */
 import { createHash } from 'node:crypto';
 import { divideFormattedClusters } from '../../core/long-clusters.ts';
 import type { AccountExport } from './account-export.ts';
+import { getDirection, LANGUAGES } from '../../core/i18n/languages.ts';
+import { getStrings, type ServerStrings } from '../../platform/i18n/strings.ts';
 
 interface ExportPageOptions {
   readonly account: AccountExport;
@@ -49,8 +51,11 @@ interface ExportLine {
   readonly reactions?: readonly { readonly emoji: string; readonly people: readonly string[] }[];
 }
 
+const IDS = Object.keys(LANGUAGES);
+
 /** Times are written in UTC and converted to the reader's local format when the page is viewed. */
-const SCRIPT = `document.documentElement.lang = navigator.language.startsWith('de') ? 'de' : 'en';
+const SCRIPT = `const languages = ${JSON.stringify(IDS.map((lang) => ({ lang, dir: getDirection(lang) })))};
+Object.assign(document.documentElement, languages.findLast(({ lang }) => (navigator.language + '-').startsWith(lang + '-')));
 const format = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
 addEventListener('toggle', ({ target }) => {
   for (const time of target.querySelectorAll('time')) time.textContent = format.format(new Date(time.dateTime));
@@ -58,10 +63,10 @@ addEventListener('toggle', ({ target }) => {
 
 const STYLE = `:root { color-scheme: light dark; background: Canvas; color: CanvasText; font: 1rem/1.5 system-ui, sans-serif }
 body { max-width: 46rem; margin: 0 auto; padding: 1rem; overflow-wrap: anywhere }
-:root:lang(en) [lang=de], :root:lang(de) [lang=en] { display: none }
+${IDS.map((id) => `:root:not([lang=${id}]) [lang=${id}]`).join(', ')} { display: none }
 summary { cursor: pointer; padding: .75rem 0; font-weight: 600; border-top: 1px solid #8886 }
 table { border-collapse: collapse; width: 100%; margin-bottom: 1rem }
-td { padding: .25rem .75rem .25rem 0; vertical-align: top }
+td { padding-block: .25rem; padding-inline: 0 .75rem; vertical-align: top }
 article { margin: 0 0 1rem; content-visibility: auto; contain-intrinsic-height: auto 4rem }
 article p { margin: 0; white-space: pre-wrap }
 article.own { border-inline-start: 3px solid #2a7d8c; padding-inline-start: .75rem }
@@ -90,7 +95,7 @@ export async function* renderExportPage(options: ExportPageOptions): AsyncGenera
 <main>
 <h1>${escapeHtml(title)}</h1>
 ${renderAccount(options)}
-<h2>Chats</h2>
+<h2>${localize('chats')}</h2>
 `;
   let isOpen = false;
   let place = 0;
@@ -98,11 +103,7 @@ ${renderAccount(options)}
     const entry = JSON.parse(line) as ExportLine;
     if (entry.type.endsWith('conversation')) {
       yield `${isOpen ? '</details>\n' : ''}<details><summary>${renderTitle(entry, options)}</summary>\n`;
-      if (entry.encrypted === true)
-        yield `<p>${localize(
-          'End-to-end encrypted: only your devices can show it.',
-          'Ende-zu-Ende-verschlüsselt: Nur deine Geräte können das anzeigen.',
-        )}</p>\n`;
+      if (entry.encrypted === true) yield `<p>${localize('encrypted')}</p>\n`;
       isOpen = true;
       place++;
     } else yield renderMessage(entry, place, options);
@@ -113,24 +114,21 @@ ${renderAccount(options)}
 function renderAccount({ account, getName }: ExportPageOptions): string {
   const { user, devices, sessions, contacts, log } = account;
   const profile = [
-    [localize('Username', 'Benutzername'), escapeHtml(user.username)],
-    [localize('Name', 'Name'), escapeHtml(user.displayName)],
-    [localize('Title', 'Position'), escapeHtml(user.title ?? '')],
-    [localize('Time zone', 'Zeitzone'), escapeHtml(user.timeZone ?? '')],
-    [
-      localize('Status', 'Status'),
-      escapeHtml(`${user.statusEmoji ?? ''} ${user.statusText ?? ''}`.trim()),
-    ],
-    [localize('Signed up', 'Registriert am'), renderTime(user.createTimeMs)],
+    [localize('username'), escapeHtml(user.username)],
+    [localize('name'), escapeHtml(user.displayName)],
+    [localize('title'), escapeHtml(user.title ?? '')],
+    [localize('timeZone'), escapeHtml(user.timeZone ?? '')],
+    [localize('status'), escapeHtml(`${user.statusEmoji ?? ''} ${user.statusText ?? ''}`.trim())],
+    [localize('signedUp'), renderTime(user.createTimeMs)],
   ];
   const states = new Map([
-    ['friend', localize('friend', 'befreundet')],
-    ['blocked', localize('blocked', 'blockiert')],
+    ['friend', localize('friend')],
+    ['blocked', localize('blocked')],
   ]);
   return [
-    renderSection(localize('Account', 'Konto'), profile, true),
+    renderSection(localize('account'), profile, true),
     renderSection(
-      localize('Contacts', 'Kontakte'),
+      localize('contacts'),
       contacts.map(({ userId, state, updateTimeMs }) => [
         escapeHtml(getName(userId)),
         states.get(state) ?? '',
@@ -138,7 +136,7 @@ function renderAccount({ account, getName }: ExportPageOptions): string {
       ]),
     ),
     renderSection(
-      localize('Devices', 'Geräte'),
+      localize('devices'),
       devices.map(({ name, platform, createTimeMs }) => [
         escapeHtml(name),
         escapeHtml(platform),
@@ -146,7 +144,7 @@ function renderAccount({ account, getName }: ExportPageOptions): string {
       ]),
     ),
     renderSection(
-      localize('Active sessions', 'Aktive Sitzungen'),
+      localize('activeSessions'),
       sessions.map(({ deviceName, createTimeMs, lastSeenTimeMs }) => [
         escapeHtml(deviceName),
         renderTime(createTimeMs),
@@ -154,7 +152,7 @@ function renderAccount({ account, getName }: ExportPageOptions): string {
       ]),
     ),
     renderSection(
-      localize('Account activity', 'Kontoaktivität'),
+      localize('accountActivity'),
       log.map(({ timeMs, act, outcome, from = '' }) => [
         renderTime(timeMs),
         escapeHtml(act),
@@ -182,8 +180,7 @@ function renderTitle(
 ): string {
   if (name !== '') return escapeHtml(name);
   const others = members.filter(({ id }) => id !== account.user.userId);
-  if (others.length === 0)
-    return kind === 'direct' ? localize('Notes', 'Notizen') : localize('Group', 'Gruppe');
+  if (others.length === 0) return kind === 'direct' ? localize('notes') : localize('group');
   return escapeHtml(
     others
       .slice(0, 5)
@@ -202,7 +199,7 @@ function renderMessage(
   const answers =
     replyTo === undefined
       ? ''
-      : ` <small><a href="#c${place}-${escapeHtml(replyTo)}">${localize('in reply to this message', 'Antwort auf diese Nachricht')}</a></small>`;
+      : ` <small><a href="#c${place}-${escapeHtml(replyTo)}">${localize('reply')}</a></small>`;
   const reactions = (entry.reactions ?? []).map(
     ({ emoji, people: users }) =>
       `${escapeHtml(emoji)} ${escapeHtml(users.map(getName).join(', '))}`,
@@ -225,10 +222,10 @@ function renderNotice(
 ): string {
   const notice =
     deleted === true
-      ? localize('This message was deleted.', 'Diese Nachricht wurde gelöscht.')
+      ? localize('deleted')
       : forwardedFrom === undefined
-        ? forwarded === true && localize('Forwarded', 'Weitergeleitet')
-        : `${localize('Forwarded from', 'Weitergeleitet von')} ${escapeHtml(getName(forwardedFrom))}`;
+        ? forwarded === true && localize('forwarded')
+        : `${localize('forwardedFrom')} ${escapeHtml(getName(forwardedFrom))}`;
   return notice === false ? '' : `<p><small>${notice}</small></p>`;
 }
 
@@ -257,8 +254,7 @@ function renderText(body: string, original: readonly ExportedEntity[]): string {
 
 function renderFile({ path, name = '', mimeType = '' }: PageFile, isThere: boolean): string {
   const text = escapeHtml(name || path);
-  if (!isThere)
-    return `<p><small>${text}: ${localize('no longer available', 'nicht mehr verfügbar')}</small></p>`;
+  if (!isThere) return `<p><small>${text}: ${localize('noLongerAvailable')}</small></p>`;
   const url = escapeHtml(path.split('/').map(encodeURIComponent).join('/'));
   if (/^image\/(png|jpeg|gif|webp|avif)$/.test(mimeType))
     return `<a href="${url}"><img src="${url}" alt="${text}" loading="lazy"></a>`;
@@ -267,10 +263,11 @@ function renderFile({ path, name = '', mimeType = '' }: PageFile, isThere: boole
   return `<p><a href="${url}">${text}</a></p>`;
 }
 
-/** Emits both translations. The page shows the one that matches the reader's language. */
-function localize(english: string, german: string): string {
-  if (english === german) return english;
-  return `<span lang="en">${english}</span><span lang="de">${german}</span>`;
+/** Emits every translation. The page shows the one that matches the reader's language. */
+function localize(key: keyof ServerStrings['exportPage']): string {
+  return IDS.map(
+    (id) => `<span lang="${id}">${escapeHtml(getStrings(id).exportPage[key])}</span>`,
+  ).join('');
 }
 
 function renderTime(timeMs: number): string {

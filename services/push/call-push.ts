@@ -1,11 +1,21 @@
 /** Builds the notification for an incoming call. The missed-call message later replaces it. */
 import type { CallPush, PushMessage, PushTarget } from './contract.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 export function buildCallPush(
   { conversationId, groupName, isEncrypted, lifeMs }: CallPush,
   { preview, provider }: PushTarget,
-  { callerName, isQuiet }: { readonly callerName: string; readonly isQuiet: boolean },
+  {
+    callerName,
+    isQuiet,
+    language,
+  }: {
+    readonly callerName: string;
+    readonly isQuiet: boolean;
+    readonly language?: string | undefined;
+  },
 ): PushMessage {
+  const strings = getStrings(language).push;
   const isNamed = preview !== 'none';
   return {
     kind: 'call',
@@ -16,9 +26,7 @@ export function buildCallPush(
     title: isNamed && !isEncrypted ? groupName || callerName : '',
     // The mobile app cannot answer calls.
     body:
-      provider === 'apns' || provider === 'fcm'
-        ? 'Incoming call. Open Parley in your browser to answer.'
-        : 'Incoming call',
+      provider === 'apns' || provider === 'fcm' ? strings.answerInBrowser : strings.incomingCall,
     data: { conversationId, ...(isNamed && isEncrypted && { sealed: 1 }) },
   };
 }

@@ -34,6 +34,8 @@ export type PushMarkers = Record<string, readonly [readThrough: number, repliesF
 /** A notification in the form passed to every provider. */
 export interface PushMessage {
   readonly kind: PushKind;
+  /** The language of the text that replaces an empty body. */
+  readonly language?: string;
   /** At most 32 base64url characters. A later notification with the same ID replaces this one. */
   readonly collapseId: string;
   /** If true, the notification is silent and does not need to wake the phone. */

@@ -7,9 +7,9 @@ import { DAY } from '../../core/units.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { CLEAR_PUSH } from '../accounts/identity/adapters/push-columns.ts';
 import type { PushMessage } from './contract.ts';
-import { getNotificationStrings } from './notification-strings.ts';
 import { KEYS, SCHEMA } from './push-schema.ts';
 import { EXPIRED, type Recipient } from './push-tables.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 const NOTIFICATION_ID = 'session_expired';
 const QUEUED_AT_ONCE = 1_000;
@@ -37,7 +37,7 @@ export async function queueExpiryNotices(database: Pick<Database, 'query'>): Pro
 export function buildExpiryNotice(recipient: Recipient, nowMs: number): PushMessage | undefined {
   const { settings, language, isGuest, isAppUser = false } = recipient;
   if (settings.level === 'none') return undefined;
-  const strings = getNotificationStrings(language);
+  const strings = getStrings(language).push;
   const ownText = isGuest ? strings.guestSessionExpired : strings.sessionExpired;
   return {
     kind: 'notice',

@@ -2,6 +2,7 @@
 import { decodeUuid, encodeId } from '../../core/ids.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { PushMessage } from './contract.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 export interface NoticeText {
   readonly title: string;
@@ -18,7 +19,7 @@ export const TEST_MESSAGE: PushMessage = {
   lifeMs: 60_000,
   badge: undefined,
   title: 'Parley',
-  body: 'Notifications are working on this device.',
+  body: getStrings().push.test,
   data: {},
 };
 

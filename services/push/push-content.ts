@@ -5,8 +5,8 @@ import { truncate } from '../../core/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
-import { getNotificationStrings } from './notification-strings.ts';
 import { isThreadOnly } from './relevance.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 export interface MessageContext {
   /** A UUID. */
@@ -51,6 +51,7 @@ export function buildPushMessage(
     lifeMs: computeTtl(message, context.nowMs),
     badge,
     count: context.count,
+    ...(context.language && { language: context.language }),
     title: !isNamed ? '' : isGroup ? name || sender : sender,
     body: !isNamed ? '' : isGroup && name !== '' ? inGroup : text,
     data: {
@@ -92,7 +93,7 @@ function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number 
 
 function buildPreview({ message, reminderText, language }: MessageContext): string {
   if (reminderText) return truncate(reminderText, PREVIEW_CODE_POINTS, '…');
-  const strings = getNotificationStrings(language);
+  const strings = getStrings(language).push;
   const known = previews.get(message) ?? new Map<object, string>();
   const preview =
     known.get(strings) ??

@@ -32,6 +32,7 @@ import { Round } from './round.ts';
 import { UnreadCounts } from './unread-counts.ts';
 import { CLAIM_MS } from './unread-store.ts';
 import { Waits } from './waits.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 interface PushWorkerOptions extends OutboxOptions {
   readonly journal: Journal;
@@ -307,7 +308,7 @@ export class PushWorker implements Consumer, Metered {
     { kind, conversation, sealed }: ClaimedDelivery,
     recipient: Recipient,
   ): PushMessage | undefined {
-    if (kind === 'test') return TEST_MESSAGE;
+    if (kind === 'test') return { ...TEST_MESSAGE, body: getStrings(recipient.language).push.test };
     if (kind === 'expired') return buildExpiryNotice(recipient, this.#options.clock.nowMs());
     if (sealed === undefined) return undefined;
     const { keyWrap, clock, log } = this.#options;

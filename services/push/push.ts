@@ -140,12 +140,12 @@ export class Push implements PushCalls {
     const about = { conversationId: call.conversationId, senderUserId: call.callerUserId };
     const subjects = call.ringing.map((recipientUserId) => ({ ...about, recipientUserId }));
     const addIds = await loadApplicationIds(this.#options.ids, subjects);
-    for (const [user, { targets, settings, ...quiet }] of recipients) {
+    for (const [user, { targets, settings, language, ...quiet }] of recipients) {
       if (settings.level === 'none' || nowMs < settings.snoozeUntilMs) continue;
       const isQuiet = isQuietTime(quiet, nowMs);
       const subject = { ...about, recipientUserId: toUserId(user) };
       for (const target of targets) {
-        const message = buildCallPush(call, target, { callerName, isQuiet });
+        const message = buildCallPush(call, target, { callerName, isQuiet, language });
         void this.#runtime.sender?.send(target, addIds(message, subject, target), user);
       }
     }

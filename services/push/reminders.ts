@@ -9,7 +9,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { NoticeFetcher } from './notice-fetcher.ts';
-import { getNotificationStrings } from './notification-strings.ts';
+import { getStrings } from '../../platform/i18n/strings.ts';
 
 type MessageSource = Pick<NoticeFetcher, 'fetchConversation' | 'fetchMessage'>;
 
@@ -32,7 +32,7 @@ export async function loadReminderText(
   { user, message }: ReceivedMessage,
   language?: string,
 ): Promise<string> {
-  const strings = getNotificationStrings(language);
+  const strings = getStrings(language).push;
   // The mention only makes a notice notify, and its second line is a link.
   if (!hasPointer(message)) {
     const [line = ''] = (message.content?.message?.text?.body ?? '').split('\n', 1);

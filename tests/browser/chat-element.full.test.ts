@@ -167,7 +167,7 @@ describe('<parley-chat>', () => {
     const closed = sum(files.values());
     assert.deepEqual([files.size, tokenRequests], [1, 0]);
     await chatInBubble();
-    for (const name of ['composer-menu', 'downscale', 'row-shortcuts'])
+    for (const name of ['composer-menu', 'downscale', 'composer-notices'])
       await waitFor(() => [...files.keys()].some((url) => url.includes(name)), name);
     await waitFor(() => ![...files.values()].some(Number.isNaN));
     const total = sum(files.values());

@@ -22,7 +22,7 @@ const LISTS = { workspace: 'workspace-pane', messenger: 'list-pane' };
 /** Chat users do not load the API page. */
 const OF_API = /^docs-/;
 const OF_ENCRYPTION = /\/e2ee-[^/]+\.js$/;
-const OF_CONSOLE = /\/(?:\w\w-)?admin-[^/]+$/;
+const OF_CONSOLE = /\/admin-[^/]+$/;
 
 function listAssets(ending: string, isOfApi = false): string[] {
   return readdirSync(join(DIST, 'assets'))
@@ -47,9 +47,9 @@ function withImports(file: string, seen: Set<string> = new Set()): Set<string> {
 /** Returns the scripts and styles that show a chat with the given list. A chunk's styles have the chunk's name. */
 function listFirstLoad(list: string): string[] {
   const getName = (file: string): string => basename(file).replace(/-[\w-]{8}\.\w+$/, '');
-  const names = ['index', 'session', 'en-chat', list];
+  const names = ['start', 'session', 'language-en', list];
   const entries = listAssets('.js').filter((file) => names.includes(getName(file)));
-  assert.equal(entries.length, names.length);
+  assert.deepEqual(new Set(entries.map(getName)), new Set(names));
   const scripts = [...new Set(entries.flatMap((file) => [...withImports(file)]))];
   const styles = listAssets('.css').filter((file) => scripts.map(getName).includes(getName(file)));
   assert.ok(styles.length > 0);
@@ -73,6 +73,7 @@ describe('the web client build', () => {
       (match) => join(DIST, match[1] ?? ''),
     );
     assert.ok(scripts.length > 0);
+    scripts.push(...listAssets('.js').filter((file) => file.includes('/language-en-')));
     reportSizes({ 'sign-in': getGzipSize(scripts) });
     assert.ok(getGzipSize(scripts) <= BUDGET.signIn, `${getGzipSize(scripts)} bytes`);
   });
@@ -82,7 +83,8 @@ describe('the web client build', () => {
     const messenger = listFirstLoad(LISTS.messenger);
     const needed = new Set([...workspace, ...messenger]);
     const later = listAssets('.js').filter((file) => !needed.has(file));
-    const isRare = (file: string): boolean => !OF_ENCRYPTION.test(file) && !OF_CONSOLE.test(file);
+    const isRare = (file: string): boolean =>
+      !OF_ENCRYPTION.test(file) && !OF_CONSOLE.test(file) && !file.includes('/language-');
     const styles = listAssets('.css').filter((file) => !needed.has(file));
     const sizes = {
       'chat as a workspace': getGzipSize(workspace),

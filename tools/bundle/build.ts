@@ -24,6 +24,7 @@ const BUNDLED = new Set([
   '@fastify/busboy',
   '@grpc/grpc-js',
   '@opentelemetry/api',
+  'intl-messageformat',
   '@peculiar/x509',
   '@prometheus-io/client',
   'commander',

@@ -13,7 +13,7 @@ export function listSources(root) {
     readdirSync(`${root}/${folder}`, { withFileTypes: true }).flatMap((entry) => {
       const path = `${folder}/${entry.name}`;
       if (entry.isDirectory()) return entry.name === 'testing' ? [] : list(path);
-      return /^[^.].*(?<!\.test)\.ts$/.test(entry.name) ? [path] : [];
+      return /^[^.].*(?<!\.test)\.(ts|json)$/.test(entry.name) ? [path] : [];
     });
   return FOLDERS.split(' ').flatMap(list);
 }

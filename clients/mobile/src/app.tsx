@@ -12,6 +12,7 @@ import { Button } from './ui/controls.tsx';
 import { describeError } from './ui/errors.ts';
 import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
 import { useIsDark } from './ui/theme.ts';
+import { strings } from './i18n/strings.ts';
 
 export function App() {
   return (
@@ -39,7 +40,7 @@ function Content() {
   useEffect(load, []);
   useEffect(() => {
     if (session === undefined) return undefined;
-    const onEnded = (): void => signOut('Your session has ended. Sign in again.');
+    const onEnded = (): void => signOut(strings.sessionEnded);
     const { phase, reason } = session.client.connection.get();
     if (phase === 'stopped' && reason !== undefined && hasSessionEnded(reason)) onEnded();
     return session.client.on('signedOut', onEnded);
@@ -54,9 +55,9 @@ function Content() {
   if (state.error !== undefined)
     return (
       <Screen>
-        <EmptyState title="Parley could not start" text={state.error}>
-          <Button label="Try again" onPress={load} />
-          <Button label="Sign out and erase" kind="danger" onPress={() => signOut()} />
+        <EmptyState title={strings.parleyCouldNotStart} text={state.error}>
+          <Button label={strings.tryAgain} onPress={load} />
+          <Button label={strings.signOutAndErase} kind="danger" onPress={() => signOut()} />
         </EmptyState>
       </Screen>
     );

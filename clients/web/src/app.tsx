@@ -30,23 +30,18 @@ import {
   getMetadata,
   getReason,
 } from '@parley/react/internal/text/reason-text.ts';
-import { loadChatStrings, loadRareStrings, strings } from './i18n/strings.ts';
+import { strings } from './i18n/strings.ts';
 
 /** The admin console is loaded lazily, because only operators use it. */
 const AdminConsole = lazy(async () => {
-  const [screen] = await Promise.all([
-    import('./admin/admin-console.tsx'),
-    loadChatStrings(),
-    loadRareStrings(),
-  ]);
+  const screen = await import('./admin/admin-console.tsx');
   await screen.loadAdminStrings();
   return { default: screen.AdminConsole };
 });
 
-const SecondAccount = lazy(async () => {
-  const [screen] = await Promise.all([import('./account/second-account.tsx'), loadRareStrings()]);
-  return { default: screen.SecondAccount };
-});
+const SecondAccount = lazy(async () => ({
+  default: (await import('./account/second-account.tsx')).SecondAccount,
+}));
 
 type AuthState =
   | { readonly is: 'in'; readonly userId: string; readonly warning?: AccountWarning | undefined }

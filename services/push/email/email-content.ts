@@ -2,11 +2,10 @@
 import { summarizeMessage } from '../../../core/message-summary.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
-import { getNotificationStrings } from '../notification-strings.ts';
 import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
 import type { EmailSection } from './email-sections.ts';
-import { getEmailStrings } from './email-strings.ts';
+import { getStrings } from '../../../platform/i18n/strings.ts';
 
 interface EmailContext {
   readonly recipient: Pick<
@@ -24,11 +23,11 @@ const TEXT_MAX = 300;
 export function buildEmail(sections: readonly EmailSection[], context: EmailContext): Email {
   const { recipient } = context;
   const includesText = context.includesText && recipient.omitsText !== true;
-  const strings = getEmailStrings(recipient.language);
+  const { language, missedMessages: strings } = getStrings(recipient.language);
   const url = context.publicUrl.replace(/\/$/, '');
   const workspace = toLine(context.workspaceName, NAME_MAX) || new URL(url).host;
   const unsubscribeUrl = new URL(
-    `${url}${UNSUBSCRIBE_PATH}?token=${recipient.unsubscribeToken}&lang=${strings.language}`,
+    `${url}${UNSUBSCRIBE_PATH}?token=${recipient.unsubscribeToken}&lang=${language}`,
   ).href;
   const toName = (name: string): string => toLine(name, NAME_MAX) || strings.someone;
   const titles = sections.map(({ isEncrypted, title }) =>
@@ -73,7 +72,7 @@ function buildExcerpt(
 ): string {
   const body = content?.message;
   if (body === undefined || body.expireAfterMs > 0) return '';
-  return summarizeMessage(body, getNotificationStrings(language));
+  return summarizeMessage(body, getStrings(language).push);
 }
 
 /** Replaces line breaks, control characters and directional overrides. */

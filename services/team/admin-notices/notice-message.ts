@@ -10,6 +10,7 @@ import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { StorageSpace } from '../../media/storage-space.ts';
 import type { SenderDependencies } from '../scheduling/item-sender.ts';
 import { ensureReminderGroup } from '../scheduling/reminder-group.ts';
+import { getStrings } from '../../../platform/i18n/strings.ts';
 
 export type Topic = 'signups' | 'reports' | StorageSpace['limit'];
 
@@ -22,8 +23,6 @@ export interface AdminNotice {
   readonly key: string;
 }
 
-type NoticeStrings = Readonly<Record<Topic, (count: number) => string> & { open: string }>;
-
 const PAGES: Readonly<Record<Topic, string>> = {
   signups: 'people',
   reports: 'reports',
@@ -32,38 +31,12 @@ const PAGES: Readonly<Record<Topic, string>> = {
   application: 'applications',
 };
 
-const en: NoticeStrings = {
-  signups: (count) =>
-    `${count} ${count === 1 ? 'sign-up is' : 'sign-ups are'} waiting for approval.`,
-  reports: (count) => `${count} ${count === 1 ? 'report is' : 'reports are'} waiting for review.`,
-  disk: () => 'The server’s disk is almost full, so uploads can fail. Free up space.',
-  server: () =>
-    'File storage is almost full, so uploads can fail. Delete files, or raise the server’s storage total.',
-  application: (count) =>
-    `File storage is almost full for ${count} ${count === 1 ? 'application' : 'applications'}, so uploads can fail. Raise the storage total.`,
-  open: 'Open the admin console',
-};
-
-const de: NoticeStrings = {
-  signups: (count) =>
-    `${count} ${count === 1 ? 'Registrierung wartet' : 'Registrierungen warten'} auf Freigabe.`,
-  reports: (count) =>
-    `${count} ${count === 1 ? 'Meldung wartet' : 'Meldungen warten'} auf Prüfung.`,
-  disk: () =>
-    'Die Festplatte des Servers ist fast voll, daher können Uploads fehlschlagen. Gib Speicherplatz frei.',
-  server: () =>
-    'Der Dateispeicher ist fast voll, daher können Uploads fehlschlagen. Lösche Dateien oder erhöhe das Speicherlimit des Servers.',
-  application: (count) =>
-    `Der Dateispeicher von ${count} ${count === 1 ? 'Anwendung' : 'Anwendungen'} ist fast voll, daher können Uploads fehlschlagen. Erhöhe das Speicherlimit.`,
-  open: 'Admin-Konsole öffnen',
-};
-
 /** The message mentions the admin, so that it is emailed and also notifies under "mentions only". */
 export async function sendAdminNotice(
   { userId, language, topic, count, key }: AdminNotice,
   { store, context, config }: Pick<SenderDependencies, 'store' | 'context' | 'config'>,
 ): Promise<void> {
-  const strings = /^de\b/i.test(language) ? de : en;
+  const strings = getStrings(language).adminNotices;
   const line = `@you ${strings[topic](count)}\n`;
   const url = `${config.publicUrl.replace(/\/$/, '')}/#/admin/${PAGES[topic]}`;
   const link = { type: 'link', offset: line.length, length: strings.open.length, url };

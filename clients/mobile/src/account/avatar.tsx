@@ -3,6 +3,7 @@ import type { User } from '@parley/sdk';
 import { usePerson } from '@parley/sdk/react';
 import { Image, StyleSheet, Text, View } from 'react-native';
 import { useSession } from './session-context.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface AvatarProps {
   readonly id: string;
@@ -43,8 +44,8 @@ export function Avatar({ id, name, peer, picture, size = 52 }: AvatarProps) {
 
 export function getName(user: User | undefined): string {
   return user?.kind === 'deleted'
-    ? 'Deleted account'
-    : user?.displayName || user?.username || 'Someone';
+    ? strings.deletedAccount
+    : user?.displayName || user?.username || strings.someone;
 }
 
 export function useName(userId: string | undefined): string {

@@ -8,6 +8,7 @@ import { Button, Label, openLink } from '../ui/controls.tsx';
 import { Header, Screen, Sheet } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { useSession } from './session-context.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface SettingsProps {
   readonly pushStatus: PushStatus | undefined;
@@ -16,11 +17,10 @@ interface SettingsProps {
 }
 
 const PUSH_TEXTS: Readonly<Record<PushStatus, string>> = {
-  on: 'This device is registered. If no notifications arrive, ask your admin to check the push keys.',
-  denied: 'Notifications are turned off in your system settings.',
-  unsupported: 'Notifications are available only on iOS and Android.',
-  failed:
-    'Could not register this device. If this continues, ask your admin to check the push keys.',
+  on: strings.pushOn,
+  denied: strings.pushDenied,
+  unsupported: strings.pushUnsupported,
+  failed: strings.pushFailed,
 };
 
 export function SettingsScreen({ pushStatus, onBack, onSignOut }: SettingsProps) {
@@ -30,7 +30,7 @@ export function SettingsScreen({ pushStatus, onBack, onSignOut }: SettingsProps)
   const [isConfirming, setConfirming] = useState(false);
   return (
     <Screen>
-      <Header title="Settings" onBack={onBack} />
+      <Header title={strings.settings} onBack={onBack} />
       <ScrollView contentContainerStyle={{ padding: 16, gap: 16 }}>
         <View style={{ alignItems: 'center', gap: 6, padding: 12 }}>
           <Avatar id={me.userId} name={getName(me)} picture={me.pictureMediaId} size={88} />
@@ -38,33 +38,26 @@ export function SettingsScreen({ pushStatus, onBack, onSignOut }: SettingsProps)
           <Label color="muted">{new URL(url).host}</Label>
         </View>
         <Card
-          title="Notifications"
-          text={pushStatus ? PUSH_TEXTS[pushStatus] : 'Waiting for a connection…'}
+          title={strings.notifications}
+          text={pushStatus ? PUSH_TEXTS[pushStatus] : strings.waitingForAConnection}
         >
           {pushStatus === 'denied' && (
-            <Button label="Open system settings" onPress={() => void Linking.openSettings()} />
+            <Button
+              label={strings.openSystemSettings}
+              onPress={() => void Linking.openSettings()}
+            />
           )}
         </Card>
-        <Card
-          title="Not available in this app"
-          text="Use Parley in your browser for calls, end-to-end encrypted conversations, threads, polls, videos, voice messages, files, message search, editing and deleting messages, and managing groups or your account."
-        >
-          <Button label="Open in browser" onPress={() => openLink(url)} />
+        <Card title={strings.notAvailableInThisApp} text={strings.missingFeatures}>
+          <Button label={strings.openInBrowser} onPress={() => openLink(url)} />
         </Card>
-        <Button label="Sign out" kind="danger" onPress={() => setConfirming(true)} />
+        <Button label={strings.signOut} kind="danger" onPress={() => setConfirming(true)} />
       </ScrollView>
       {isConfirming && (
-        <Sheet title="Sign out?" onClose={() => setConfirming(false)}>
-          <Label color="muted">
-            This erases your messages from this device. Drafts and unsent messages will be lost.
-          </Label>
-          {!isLive && (
-            <Label color="muted">
-              You are offline, so notifications may continue until you revoke this session in your
-              browser.
-            </Label>
-          )}
-          <Button label="Sign out and erase" kind="danger" onPress={onSignOut} />
+        <Sheet title={strings.askSignOut} onClose={() => setConfirming(false)}>
+          <Label color="muted">{strings.signOutWarning}</Label>
+          {!isLive && <Label color="muted">{strings.signOutOffline}</Label>}
+          <Button label={strings.signOutAndErase} kind="danger" onPress={onSignOut} />
         </Sheet>
       )}
     </Screen>

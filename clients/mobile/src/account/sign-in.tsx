@@ -9,6 +9,7 @@ import { Icon } from '../ui/icon.tsx';
 import { Screen } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { findServer } from './find-server.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface SignInProps {
   readonly account: PasswordAccount;
@@ -37,13 +38,13 @@ export function SignIn({ account, url = '', notice, onDone }: SignInProps) {
     );
   return (
     <Form
-      title="Welcome to Parley"
-      hint={notice ?? 'Enter the address of your Parley server.'}
-      submit="Continue"
+      title={strings.welcomeToParley}
+      hint={notice ?? strings.addressHint}
+      submit={strings.continue}
       action={action}
     >
       <Field
-        label="Server address"
+        label={strings.serverAddress}
         placeholder="chat.example.com"
         inputMode="url"
         value={address}
@@ -59,34 +60,35 @@ function PasswordStep({ auth, url, onBack, onDone }: StepProps & { url: string }
   const [password, setPassword] = useState('');
   const [step, setStep] = useState<WantedStep>();
   const action = useAction(async () => {
-    if (username.trim() === '' || password === '')
-      throw new Error('Enter your username or email address, and your password.');
+    if (username.trim() === '' || password === '') throw new Error(strings.credentialsMissing);
     await auth.logIn({ username: username.trim(), password }).then(onDone, (error: unknown) => {
       const next = wantedStep(error);
       if (next === undefined) throw error;
       if (next.wants === 'second-factor' && next.setUp !== undefined)
-        throw new Error(
-          'Your account requires two-factor authentication. Set it up in your browser, then sign in here.',
-        );
+        throw new Error(strings.factorRequired);
       setStep(next);
     });
   });
   if (step !== undefined)
     return <CodeStep auth={auth} step={step} onBack={() => setStep(undefined)} onDone={onDone} />;
-  const hint = url.startsWith('http:')
-    ? `${url}\nThis connection is not encrypted.`
-    : new URL(url).host;
+  const hint = url.startsWith('http:') ? strings.notEncrypted(url) : new URL(url).host;
   return (
-    <Form title="Sign in" hint={hint} submit="Sign in" action={action} onBack={onBack}>
+    <Form
+      title={strings.signIn}
+      hint={hint}
+      submit={strings.signIn}
+      action={action}
+      onBack={onBack}
+    >
       <Field
-        label="Username or email address"
+        label={strings.usernameOrEmailAddress}
         autoComplete="username"
         autoFocus
         value={username}
         onChangeText={setUsername}
       />
       <Field
-        label="Password"
+        label={strings.password}
         autoComplete="current-password"
         secureTextEntry
         value={password}
@@ -94,7 +96,7 @@ function PasswordStep({ auth, url, onBack, onDone }: StepProps & { url: string }
         onSubmitEditing={action.run}
       />
       <Label size="small" color="muted">
-        To create an account or reset your password, open this server in your browser.
+        {strings.accountHint}
       </Label>
     </Form>
   );
@@ -108,14 +110,14 @@ function CodeStep({ auth, step, onBack, onDone }: StepProps & { step: WantedStep
   });
   return (
     <Form
-      title="Verify your sign-in"
+      title={strings.verifyYourSignIn}
       hint={describeStep(step)}
-      submit="Verify"
+      submit={strings.verify}
       action={action}
       onBack={onBack}
     >
       <Field
-        label="Code"
+        label={strings.code}
         autoComplete="one-time-code"
         autoFocus
         value={code}
@@ -127,10 +129,8 @@ function CodeStep({ auth, step, onBack, onDone }: StepProps & { step: WantedStep
 }
 
 function describeStep(step: WantedStep): string {
-  if (step.wants === 'email-code') return `Enter the code that was sent to ${step.email}.`;
-  return step.hasApp
-    ? 'Enter the code from your authenticator app, or a recovery code.'
-    : 'This app does not support passkeys. Enter a recovery code.';
+  if (step.wants === 'email-code') return strings.codeSent(step.email);
+  return step.hasApp ? strings.appCodeHint : strings.passkeyHint;
 }
 
 interface FormProps {
@@ -173,7 +173,7 @@ function Form({ title, hint, submit, action, onBack, children }: FormProps) {
           </Label>
         )}
         <Button label={submit} kind="primary" isBusy={action.isBusy} onPress={action.run} />
-        {onBack && <Button label="Back" onPress={goBack} />}
+        {onBack && <Button label={strings.back} onPress={goBack} />}
       </ScrollView>
     </Screen>
   );

@@ -11,6 +11,7 @@ import { formatTime } from '../ui/time.ts';
 import { findMissingFeature, isPhoto, summarize } from './content.ts';
 import { FormattedText } from './formatted-text.tsx';
 import { Receipt } from './receipt.tsx';
+import { strings } from '../i18n/strings.ts';
 
 interface BubbleProps {
   readonly conversation: Conversation;
@@ -52,8 +53,8 @@ export function Bubble({ conversation, row, isContinuation, onActions, onJump }:
             {sender}
           </Label>
         )}
-        {content.forwardOf ? <Note text="Forwarded" /> : null}
-        {row.threadRoot ? <Note text="Replied in a thread" /> : null}
+        {content.forwardOf ? <Note text={strings.forwarded} /> : null}
+        {row.threadRoot ? <Note text={strings.repliedInAThread} /> : null}
         {quote && <QuoteButton quote={quote} onPress={() => onJump(quote.sequence)} />}
         {content.attachments?.filter(isPhoto).map((attachment, index) => (
           <Photo
@@ -65,20 +66,18 @@ export function Bubble({ conversation, row, isContinuation, onActions, onJump }:
           />
         ))}
         <View style={styles.body}>
-          {row.deleted && <Note text="Message deleted" />}
+          {row.deleted && <Note text={strings.messageDeleted} />}
           {text.body !== '' && <FormattedText {...text} />}
-          {missing !== undefined && (
-            <Note text={`${missing} are not available in this app. Use Parley in your browser.`} />
-          )}
+          {missing !== undefined && <Note text={strings.missingFeature(missing)} />}
           <View style={styles.status}>
             <Pressable
               role="button"
-              aria-label={`${sender}, ${formatTime(row.timeMs)}, message actions`}
+              aria-label={strings.actionsOf(sender, formatTime(row.timeMs))}
               hitSlop={12}
               onPress={onActions}
             >
               <Label size="small" color="muted" style={{ fontSize: 12 }}>
-                {row.edited ? 'Edited ' : ''}
+                {row.edited ? `${strings.edited} ` : ''}
                 {formatTime(row.timeMs)}
               </Label>
             </Pressable>
@@ -153,11 +152,11 @@ function Failure({ pending }: { pending: MessageRef }) {
   return (
     <>
       <Label role="alert" size="small" color="danger">
-        Not sent. {state.metadata?.['text'] || describeReason(state.reason)}
+        {strings.sendFailed} {state.metadata?.['text'] || describeReason(state.reason)}
       </Label>
       <View style={{ flexDirection: 'row' }}>
-        {state.retryable && <Button label="Retry" onPress={() => pending.retry()} />}
-        <Button label="Discard" onPress={() => pending.cancel()} />
+        {state.retryable && <Button label={strings.retry} onPress={() => pending.retry()} />}
+        <Button label={strings.discard} onPress={() => pending.cancel()} />
       </View>
     </>
   );
@@ -166,15 +165,15 @@ function Failure({ pending }: { pending: MessageRef }) {
 const styles = StyleSheet.create({
   row: { paddingHorizontal: 12, paddingBottom: 2 },
   bubble: { maxWidth: '82%', paddingHorizontal: 12, paddingVertical: 7, borderRadius: 18 },
-  incoming: { borderBottomLeftRadius: 6 },
-  outgoing: { borderBottomRightRadius: 6 },
+  incoming: { borderBottomStartRadius: 6 },
+  outgoing: { borderBottomEndRadius: 6 },
   body: { flexDirection: 'row', flexWrap: 'wrap', alignItems: 'flex-end', columnGap: 8 },
-  status: { flexDirection: 'row', alignItems: 'center', gap: 3, marginLeft: 'auto' },
+  status: { flexDirection: 'row', alignItems: 'center', gap: 3, marginStart: 'auto' },
   quote: {
     marginVertical: 4,
     paddingHorizontal: 10,
     paddingVertical: 5,
-    borderLeftWidth: 3,
+    borderStartWidth: 3,
     borderRadius: 8,
   },
   reactions: {

@@ -13,6 +13,7 @@ import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
 import { Line } from './service-line.tsx';
 import type { Jump } from './use-scroll.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function ChatScreen({
   target,
@@ -28,7 +29,7 @@ export function ChatScreen({
     [client, target],
   );
   const info = useInfo(conversation);
-  const name = info.name || 'Conversation';
+  const name = info.name || strings.conversation;
   useEffect(() => {
     push?.dismiss(info.id).catch(() => undefined);
   }, [push, info.id, info.readThrough]);
@@ -43,11 +44,8 @@ export function ChatScreen({
         }
       />
       {info.encrypted ? (
-        <EmptyState
-          title="End-to-end encrypted"
-          text="This app cannot read or send messages in encrypted conversations. Use Parley in your browser."
-        >
-          <Button label="Open in browser" onPress={() => openLink(`${url}/#/c/${info.id}`)} />
+        <EmptyState title={strings.endToEndEncrypted} text={strings.encryptedHint}>
+          <Button label={strings.openInBrowser} onPress={() => openLink(`${url}/#/c/${info.id}`)} />
         </EmptyState>
       ) : (
         <Messages
@@ -81,9 +79,7 @@ function Messages({
   return (
     <>
       <View style={{ flex: 1, backgroundColor: colors.canvas }}>
-        {state?.failed !== undefined && (
-          <Button label="Could not load messages. Retry" onPress={retry} />
-        )}
+        {state?.failed !== undefined && <Button label={strings.loadFailed} onPress={retry} />}
         {timeline ? (
           <MessageList
             conversation={conversation}
@@ -130,17 +126,15 @@ function useSubtitle(conversation: Conversation): string {
   const { kind, memberCount } = useInfo(conversation);
   const typing = useTyping(conversation);
   const name = useName(typing[0]);
-  if (typing.length > 1) return 'Several people are typing…';
-  if (typing.length === 1) return kind === 'group' ? `${name} is typing…` : 'typing…';
+  if (typing.length > 1) return strings.severalPeopleAreTyping;
+  if (typing.length === 1) return kind === 'group' ? strings.isTyping(name) : strings.typing;
   if (kind === 'direct' || memberCount === 0) return '';
-  return memberCount === 1 ? '1 member' : `${memberCount} members`;
+  return strings.memberCount(memberCount);
 }
 
 function describeReadOnly({ blocked, closed, deleted, archivedForAll, role }: Info): string {
-  if (deleted) return 'This conversation was deleted.';
-  if (blocked) return 'You blocked this person. Unblock them in your browser to send messages.';
-  if (closed || archivedForAll) return 'This conversation is read-only.';
-  return role === undefined
-    ? 'You are not a member of this conversation.'
-    : 'You cannot send messages in this conversation.';
+  if (deleted) return strings.thisConversationWasDeleted;
+  if (blocked) return strings.blocked;
+  if (closed || archivedForAll) return strings.thisConversationIsReadOnly;
+  return role === undefined ? strings.notMember : strings.cannotSend;
 }

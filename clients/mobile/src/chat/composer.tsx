@@ -11,6 +11,7 @@ import { Banner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { QuoteView } from './bubble.tsx';
 import { summarizeRow } from './content.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;
@@ -45,7 +46,7 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
   };
   return (
     <>
-      {pick.error !== undefined && <Banner text="Could not read this photo. Choose another one." />}
+      {pick.error !== undefined && <Banner text={strings.badPhoto} />}
       {send.error !== undefined && <Banner text={send.error} />}
       {replyTo !== undefined && (
         <ReplyBar rows={rows} replyTo={replyTo} onCancel={() => setDraft({ text })} />
@@ -53,14 +54,22 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
       {photo && (
         <View style={styles.attachment}>
           <Image source={{ uri: photo.uri }} style={styles.thumbnail} />
-          <IconButton icon="close" label="Remove photo" onPress={() => setPhoto(undefined)} />
+          <IconButton
+            icon="close"
+            label={strings.removePhoto}
+            onPress={() => setPhoto(undefined)}
+          />
         </View>
       )}
       <View style={styles.bar}>
-        <IconButton icon={pick.isBusy ? 'clock' : 'photo'} label="Add photo" onPress={pick.run} />
+        <IconButton
+          icon={pick.isBusy ? 'clock' : 'photo'}
+          label={strings.addPhoto}
+          onPress={pick.run}
+        />
         <TextInput
-          aria-label="Message"
-          placeholder="Message"
+          aria-label={strings.message}
+          placeholder={strings.message}
           placeholderTextColor={colors.muted}
           multiline
           {...(Platform.OS === 'web' && { rows: 1 })}
@@ -68,7 +77,9 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
           onChangeText={change}
           style={[styles.input, { color: colors.text, backgroundColor: colors.field }]}
         />
-        {canSend && <IconButton icon="send" label="Send" kind="primary" onPress={send.run} />}
+        {canSend && (
+          <IconButton icon="send" label={strings.send} kind="primary" onPress={send.run} />
+        )}
       </View>
     </>
   );
@@ -89,11 +100,11 @@ function ReplyBar({
     <View style={styles.attachment}>
       <View style={{ flex: 1 }}>
         <QuoteView
-          title={quoted ? `Replying to ${name}` : 'Replying'}
-          text={quoted ? summarizeRow(quoted) : 'An earlier message'}
+          title={quoted ? strings.replyingTo(name) : strings.replying}
+          text={quoted ? summarizeRow(quoted) : strings.anEarlierMessage}
         />
       </View>
-      <IconButton icon="close" label="Cancel reply" onPress={onCancel} />
+      <IconButton icon="close" label={strings.cancelReply} onPress={onCancel} />
     </View>
   );
 }
@@ -113,8 +124,8 @@ const styles = StyleSheet.create({
   attachment: {
     flexDirection: 'row',
     alignItems: 'center',
-    paddingLeft: 16,
-    paddingRight: 8,
+    paddingStart: 16,
+    paddingEnd: 8,
     paddingTop: 8,
   },
   thumbnail: { width: 72, height: 72, borderRadius: 12 },

@@ -6,6 +6,7 @@ import {
   type SummarySource,
   type TextMessage,
 } from '@parley/sdk';
+import { strings } from '../i18n/strings.ts';
 
 /** Photos are decrypted in JavaScript and held in memory. */
 const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
@@ -24,19 +25,21 @@ export function findMissingFeature({
   attachments = [],
 }: TextMessage): string | undefined {
   if (custom?.schema.startsWith('parley.call/'))
-    return CALL_STARTED.test(custom.data) ? 'Calls' : undefined;
-  if (custom?.schema.startsWith('parley.reminder/')) return 'Reminder actions';
-  if (custom !== undefined) return 'Messages of this type';
-  if (poll !== undefined) return 'Polls';
-  if (buttons.length > 0) return 'Buttons';
+    return CALL_STARTED.test(custom.data) ? strings.calls : undefined;
+  if (custom?.schema.startsWith('parley.reminder/')) return strings.reminderActions;
+  if (custom !== undefined) return strings.messagesOfThisType;
+  if (poll !== undefined) return strings.polls;
+  if (buttons.length > 0) return strings.buttons;
   const file = attachments.find((attachment) => !isPhoto(attachment));
   if (file === undefined) return undefined;
-  if (file.mimeType?.startsWith('video/')) return 'Videos';
-  return file.waveform ? 'Voice messages' : 'Files';
+  if (file.mimeType?.startsWith('video/')) return strings.videos;
+  return file.waveform ? strings.voiceMessages : strings.files;
 }
 
 export function summarize(source: SummarySource & { readonly deleted?: boolean }): string {
-  return source.deleted ? 'Message deleted' : summarizeMessage(source) || 'Message';
+  return source.deleted
+    ? strings.messageDeleted
+    : summarizeMessage(source, strings) || strings.message;
 }
 
 export function summarizeRow({ deleted, content }: MessageRow): string {

@@ -6,6 +6,7 @@ import { Button, Label } from '../ui/controls.tsx';
 import { Sheet } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { summarizeRow } from './content.ts';
+import { strings } from '../i18n/strings.ts';
 
 const REACTIONS = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
@@ -26,7 +27,7 @@ export function MessageActions({
     onClose();
   };
   return (
-    <Sheet title="Message actions" onClose={onClose}>
+    <Sheet title={strings.messageActions} onClose={onClose}>
       <Label selectable color="muted" numberOfLines={4}>
         {summarizeRow(row)}
       </Label>
@@ -60,7 +61,7 @@ export function MessageActions({
           })}
         </View>
       )}
-      {canSend && !encrypted && <Button label="Reply" kind="primary" onPress={reply} />}
+      {canSend && !encrypted && <Button label={strings.reply} kind="primary" onPress={reply} />}
     </Sheet>
   );
 }

@@ -12,6 +12,7 @@ import { Bubble } from './bubble.tsx';
 import { MessageActions } from './message-actions.tsx';
 import { Line, ServiceLine } from './service-line.tsx';
 import { type Jump, useScroll } from './use-scroll.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface MessageListProps {
   readonly conversation: Conversation;
@@ -81,7 +82,7 @@ export function MessageList(props: MessageListProps) {
           <IconButton
             icon="down"
             kind="primary"
-            label="Go to latest message"
+            label={strings.goToLatestMessage}
             onPress={() => onJump('latest')}
           />
         </View>
@@ -101,19 +102,19 @@ function NoMessages({ state, jump }: { state: TimelineState; jump: Jump }) {
   if (state.failed !== undefined) return null;
   if (state.loading !== undefined || (typeof jump.to === 'number' && jump.to > state.head))
     return <Spinner />;
-  return <EmptyState title="No messages yet" text="New messages will appear here." />;
+  return <EmptyState title={strings.noMessagesYet} text={strings.emptyChatHint} />;
 }
 
 function Item({ conversation, jump, row, previous, isFirstUnread, onJump, onActions }: ItemProps) {
   const { highlight } = useColors();
   if (row.is === 'hole')
-    return <Button label="Load more messages" onPress={() => onJump(row.before - 1)} />;
+    return <Button label={strings.loadMoreMessages} onPress={() => onJump(row.before - 1)} />;
   const isNewDay =
     previous === undefined || previous.is === 'hole' || !isSameDay(previous.timeMs, row.timeMs);
   return (
     <View>
       {isNewDay && <Line text={formatDay(row.timeMs)} />}
-      {isFirstUnread && <Line text="New messages" />}
+      {isFirstUnread && <Line text={strings.newMessages} />}
       {row.is === 'service' && <ServiceLine row={row} />}
       {row.is === 'message' && (
         <View

@@ -3,14 +3,15 @@ import type { SendState, Store } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { View } from 'react-native';
 import { Icon } from '../ui/icon.tsx';
+import { strings } from '../i18n/strings.ts';
 
 const RECEIPTS = {
-  SENDING: ['Sending', 'clock', 'muted'],
-  SENT: ['Sent', 'check', 'muted'],
-  STORED: ['Sent', 'check', 'muted'],
-  DELIVERED: ['Delivered', 'checks', 'muted'],
-  READ: ['Read', 'checks', 'read'],
-  FAILED: ['Not sent', 'alert', 'danger'],
+  SENDING: [strings.sending, 'clock', 'muted'],
+  SENT: [strings.sent, 'check', 'muted'],
+  STORED: [strings.sent, 'check', 'muted'],
+  DELIVERED: [strings.delivered, 'checks', 'muted'],
+  READ: [strings.read, 'checks', 'read'],
+  FAILED: [strings.notSent, 'alert', 'danger'],
 } as const;
 
 export function Receipt({ state }: { state: Store<SendState> | undefined }) {

@@ -2,13 +2,14 @@
 import type { ServiceRow } from '@parley/sdk';
 import { useName } from '../account/avatar.tsx';
 import { Label } from '../ui/controls.tsx';
+import { strings } from '../i18n/strings.ts';
 
 const MEMBER_CHANGES = {
-  added: 'joined',
-  joined: 'joined',
-  left: 'left',
-  removed: 'left',
-  role: 'got a new role',
+  added: strings.joined,
+  joined: strings.joined,
+  left: strings.left,
+  removed: strings.left,
+  role: strings.roleChanged,
 };
 
 export function Line({ text }: { text: string }) {
@@ -30,13 +31,12 @@ function describeChange(
   { created, member, timer, encryptedBy, update }: ServiceRow,
   name: string,
 ): string {
-  if (created) return `${name} started the conversation`;
-  if (encryptedBy) return `${name} turned on end-to-end encryption`;
-  if (timer)
-    return `${name} ${timer.durationMs > 0 ? 'set a timer for' : 'turned off'} disappearing messages`;
+  if (created) return strings.started(name);
+  if (encryptedBy) return strings.turnedOnEncryption(name);
+  if (timer) return strings.timerChanged(name, timer.durationMs > 0);
   if (member?.change) {
     const others = (member.userIds?.length ?? 1) - 1;
-    return `${name}${others > 0 ? ` and ${others} more` : ''} ${MEMBER_CHANGES[member.change]}`;
+    return MEMBER_CHANGES[member.change](name, others);
   }
-  return update?.name ? `The group was renamed to ${update.name}` : 'The conversation was updated';
+  return update?.name ? strings.renamed(update.name) : strings.theConversationWasUpdated;
 }

@@ -11,6 +11,7 @@ import { IconButton, Label } from '../ui/controls.tsx';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { formatDay, formatTime, isSameDay } from '../ui/time.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ListProps {
   readonly onOpen: (conversationId: string) => void;
@@ -21,10 +22,10 @@ interface ListProps {
 /** The largest window that the SDK returns. */
 const ROWS_MAX = 200;
 const FILTERS = [
-  ['all', 'All'],
-  ['unread', 'Unread'],
-  ['groups', 'Groups'],
-  ['archived', 'Archived'],
+  ['all', strings.all],
+  ['unread', strings.unread],
+  ['groups', strings.groups],
+  ['archived', strings.archived],
 ] as const;
 
 export function ListScreen({ onOpen, onNewMessage, onSettings }: ListProps) {
@@ -32,19 +33,16 @@ export function ListScreen({ onOpen, onNewMessage, onSettings }: ListProps) {
   const [filter, setFilter] = useState<Filter>('all');
   const [text, setText] = useState('');
   const [{ rows, total, freshness }] = useConversations({ filter, text }, ROWS_MAX);
-  const hint =
-    filter === 'all' && text === ''
-      ? 'Tap the pencil to message someone.'
-      : 'No conversations match this filter.';
+  const hint = filter === 'all' && text === '' ? strings.emptyListHint : strings.emptyFilterHint;
   return (
     <Screen>
-      <Header title="Chats">
-        <IconButton icon="settings" label="Settings" onPress={onSettings} />
-        <IconButton icon="compose" label="New message" onPress={onNewMessage} />
+      <Header title={strings.chats}>
+        <IconButton icon="settings" label={strings.settings} onPress={onSettings} />
+        <IconButton icon="compose" label={strings.newMessage} onPress={onNewMessage} />
       </Header>
       <TextInput
-        aria-label="Search chats"
-        placeholder="Search chats"
+        aria-label={strings.searchChats}
+        placeholder={strings.searchChats}
         placeholderTextColor={colors.muted}
         autoCorrect={false}
         clearButtonMode="always"
@@ -58,11 +56,13 @@ export function ListScreen({ onOpen, onNewMessage, onSettings }: ListProps) {
         contentContainerStyle={{ flexGrow: 1 }}
         renderItem={({ item }) => <ListRow row={item} onPress={() => onOpen(item.id)} />}
         keyboardShouldPersistTaps="handled"
-        ListFooterComponent={
-          <>{total > ROWS_MAX && <Line text="Search by name to find older chats." />}</>
-        }
+        ListFooterComponent={<>{total > ROWS_MAX && <Line text={strings.olderChatsHint} />}</>}
         ListEmptyComponent={
-          freshness === 'catching-up' ? <Spinner /> : <EmptyState title="No chats" text={hint} />
+          freshness === 'catching-up' ? (
+            <Spinner />
+          ) : (
+            <EmptyState title={strings.noChats} text={hint} />
+          )
         }
       />
     </Screen>
@@ -72,7 +72,7 @@ export function ListScreen({ onOpen, onNewMessage, onSettings }: ListProps) {
 function Filters({ filter, onChange }: { filter: Filter; onChange: (filter: Filter) => void }) {
   const colors = useColors();
   return (
-    <View role="radiogroup" aria-label="Filter" style={styles.filters}>
+    <View role="radiogroup" aria-label={strings.filter} style={styles.filters}>
       {FILTERS.map(([name, label]) => (
         <Pressable
           key={name}
@@ -98,7 +98,7 @@ function ListRow({ row, onPress }: { row: ConversationRow; onPress: () => void }
   const colors = useColors();
   const { last, unread, timeMs } = row;
   const preview = usePreview(row);
-  const name = row.name || 'Conversation';
+  const name = row.name || strings.conversation;
   return (
     <Pressable
       role="button"
@@ -125,7 +125,7 @@ function ListRow({ row, onPress }: { row: ConversationRow; onPress: () => void }
           {(unread > 0 || row.markedUnread) && (
             <View
               role="img"
-              aria-label={unread > 0 ? `${unread} unread` : 'Unread'}
+              aria-label={unread > 0 ? strings.unreadCount(unread) : strings.unread}
               style={[styles.badge, { backgroundColor: row.muted ? colors.muted : colors.accent }]}
             >
               {unread > 0 && (
@@ -145,11 +145,13 @@ function usePreview({ id, kind, last, draft, typing }: ConversationRow): string 
   const client = useClient();
   const { encrypted } = useInfo(useMemo(() => client.conversation(id), [client, id]));
   const sender = useName(last?.sender);
-  if (encrypted) return 'Encrypted. Open in your browser.';
-  if (typing.length > 0) return 'typing…';
-  if (draft) return `Draft: ${draft}`;
-  if (last === undefined) return 'No messages yet';
-  return kind === 'group' ? `${last.mine ? 'You' : sender}: ${summarize(last)}` : summarize(last);
+  if (encrypted) return strings.encryptedOpenInYourBrowser;
+  if (typing.length > 0) return strings.typing;
+  if (draft) return strings.draft(draft);
+  if (last === undefined) return strings.noMessagesYet;
+  return kind === 'group'
+    ? `${last.mine ? strings.youName : sender}: ${summarize(last)}`
+    : summarize(last);
 }
 
 const styles = StyleSheet.create({

@@ -7,6 +7,7 @@ import { Avatar, getName } from '../account/avatar.tsx';
 import { Field, Label } from '../ui/controls.tsx';
 import { describeError } from '../ui/errors.ts';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
+import { strings } from '../i18n/strings.ts';
 
 interface SearchResult {
   readonly query: string;
@@ -27,9 +28,9 @@ export function NewMessageScreen({
   const result = useUserSearch(text.trim().replace(/^@/, ''));
   return (
     <Screen>
-      <Header title="New message" onBack={onBack} />
+      <Header title={strings.newMessage} onBack={onBack} />
       <View style={{ padding: 16 }}>
-        <Field label="Name or username" autoFocus value={text} onChangeText={setText} />
+        <Field label={strings.nameOrUsername} autoFocus value={text} onChangeText={setText} />
       </View>
       <FlatList
         data={result.users ?? []}
@@ -59,10 +60,13 @@ export function NewMessageScreen({
 }
 
 function NoUsers({ query, users, error }: SearchResult) {
-  if (query === '')
-    return <EmptyState title="Find someone" text="Search for people on this server." />;
-  if (error !== undefined) return <EmptyState title="Search failed" text={error} />;
-  return users ? <EmptyState title="No results" text="Try the full username." /> : <Spinner />;
+  if (query === '') return <EmptyState title={strings.findSomeone} text={strings.findPeopleHint} />;
+  if (error !== undefined) return <EmptyState title={strings.searchFailed} text={error} />;
+  return users ? (
+    <EmptyState title={strings.noResults} text={strings.tryTheFullUsername} />
+  ) : (
+    <Spinner />
+  );
 }
 
 function useUserSearch(query: string): SearchResult {

@@ -8,6 +8,7 @@ import { useSafeAreaInsets } from 'react-native-safe-area-context';
 import { useSession } from '../account/session-context.ts';
 import { IconButton, Label } from '../ui/controls.tsx';
 import { useColors } from '../ui/theme.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface PhotoProps {
   readonly conversationId: string;
@@ -29,7 +30,7 @@ export function Photo(props: PhotoProps) {
     <>
       <Pressable
         role="button"
-        aria-label={hasFailed ? undefined : uri ? 'View photo' : 'Loading photo'}
+        aria-label={hasFailed ? undefined : uri ? strings.viewPhoto : strings.loadingPhoto}
         onPress={() => (hasFailed ? retry() : setOpen(uri !== undefined))}
         onLongPress={props.onLongPress}
         style={[styles.frame, { height, backgroundColor: colors.inset }]}
@@ -39,15 +40,19 @@ export function Photo(props: PhotoProps) {
         )}
         {hasFailed && (
           <Label size="small" color="muted">
-            Photo not loaded. Tap to retry.
+            {strings.photoFailed}
           </Label>
         )}
         {uri === undefined && !hasFailed && <ActivityIndicator aria-hidden color={colors.accent} />}
       </Pressable>
       {isOpen && uri !== undefined && (
-        <Modal aria-label="Photo" animationType="fade" onRequestClose={() => setOpen(false)}>
+        <Modal
+          aria-label={strings.photo}
+          animationType="fade"
+          onRequestClose={() => setOpen(false)}
+        >
           <View style={{ flex: 1, paddingTop: top, backgroundColor: colors.canvas }}>
-            <IconButton icon="close" label="Close" onPress={() => setOpen(false)} />
+            <IconButton icon="close" label={strings.close} onPress={() => setOpen(false)} />
             <Image source={{ uri }} resizeMode="contain" style={{ flex: 1 }} />
           </View>
         </Modal>

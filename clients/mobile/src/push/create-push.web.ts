@@ -1,5 +1,6 @@
 /** The web build has no push notifications. `?conversationId=…&sequence=…` opens a message as a notification would. */
 import { parseTarget, type PushPort } from '@parley/sdk/react-native';
+import { strings } from '../i18n/strings.ts';
 
 export function createPush(): PushPort {
   return {
@@ -13,7 +14,7 @@ export function createPush(): PushPort {
     dismiss: async () => undefined,
     setBadge: async () => undefined,
     async setUnsentReminder(isShown) {
-      document.title = isShown ? 'Parley (unsent messages)' : 'Parley';
+      document.title = isShown ? strings.parleyUnsentMessages : 'Parley';
     },
     unregister: async () => undefined,
   };

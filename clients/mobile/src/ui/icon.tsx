@@ -1,5 +1,6 @@
 import { Path, Svg } from 'react-native-svg';
 import { type Color, useColors } from './theme.ts';
+import { I18nManager } from 'react-native';
 
 const CIRCLE = 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18';
 const PATHS = {
@@ -21,8 +22,9 @@ const PATHS = {
 export type IconName = keyof typeof PATHS;
 
 export function Icon({ name, color, size = 24 }: { name: IconName; color: Color; size?: number }) {
+  const scaleX = I18nManager.isRTL && (name === 'back' || name === 'send') ? -1 : 1;
   return (
-    <Svg width={size} height={size} viewBox="0 0 24 24">
+    <Svg style={{ transform: [{ scaleX }] }} width={size} height={size} viewBox="0 0 24 24">
       <Path
         d={PATHS[name]}
         fill="none"

@@ -5,6 +5,7 @@ import { ActivityIndicator, KeyboardAvoidingView, Modal, StyleSheet, View } from
 import { SafeAreaView, useSafeAreaInsets } from 'react-native-safe-area-context';
 import { Button, IconButton, Label } from './controls.tsx';
 import { useColors } from './theme.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface HeaderProps {
   readonly title: string;
@@ -31,7 +32,7 @@ export function Header({ title, subtitle = '', avatar, onBack, children }: Heade
   return (
     <>
       <View style={[styles.header, { borderColor: useColors().border }]}>
-        {onBack && <IconButton icon="back" label="Back" onPress={onBack} />}
+        {onBack && <IconButton icon="back" label={strings.back} onPress={onBack} />}
         {avatar}
         <View style={{ flex: 1, paddingHorizontal: 10 }}>
           <Label role="heading" aria-level={1} size={onBack ? 'title' : 'large'} numberOfLines={1}>
@@ -45,11 +46,9 @@ export function Header({ title, subtitle = '', avatar, onBack, children }: Heade
         </View>
         {children}
       </View>
-      {isDisconnected && <Banner text="No connection. Messages will send when you reconnect." />}
-      {unavailable && <Banner text="Some conversations are temporarily unavailable." />}
-      {!saved && (
-        <Banner text="Could not save to this device. Unsent messages will be lost if you close the app. Free up some space." />
-      )}
+      {isDisconnected && <Banner text={strings.offline} />}
+      {unavailable && <Banner text={strings.partlyUnavailable} />}
+      {!saved && <Banner text={strings.storageFailed} />}
     </>
   );
 }
@@ -88,7 +87,13 @@ export function EmptyState({
 }
 
 export function Spinner() {
-  return <ActivityIndicator aria-label="Loading" color={useColors().accent} style={styles.empty} />;
+  return (
+    <ActivityIndicator
+      aria-label={strings.loading}
+      color={useColors().accent}
+      style={styles.empty}
+    />
+  );
 }
 
 export function Sheet({
@@ -114,7 +119,7 @@ export function Sheet({
             {title}
           </Label>
           {children}
-          <Button label="Cancel" onPress={onClose} />
+          <Button label={strings.cancel} onPress={onClose} />
         </View>
       </View>
     </Modal>

@@ -1,12 +1,13 @@
 /** Formats times with `Intl.DateTimeFormat`, because Hermes has no `Intl.RelativeTimeFormat`. */
+import { strings } from '../i18n/strings.ts';
 export function formatTime(timeMs: number): string {
   return new Date(timeMs).toLocaleTimeString(undefined, { hour: 'numeric', minute: '2-digit' });
 }
 
 export function formatDay(timeMs: number): string {
   const [date, now] = [new Date(timeMs), new Date()];
-  if (isSameDay(timeMs, now.getTime())) return 'Today';
-  if (isSameDay(timeMs, new Date().setDate(now.getDate() - 1))) return 'Yesterday';
+  if (isSameDay(timeMs, now.getTime())) return strings.today;
+  if (isSameDay(timeMs, new Date().setDate(now.getDate() - 1))) return strings.yesterday;
   const isThisYear = date.getFullYear() === now.getFullYear();
   return date.toLocaleDateString(undefined, {
     day: 'numeric',

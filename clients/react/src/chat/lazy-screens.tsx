@@ -3,7 +3,7 @@
  * sooner and the screens are still ready when needed.
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { Sheet } from '../ui/sheet.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
@@ -57,7 +57,7 @@ export function lazyScreen<P extends object>(
 ): (props: P) => ReactNode {
   let loaded: ComponentType<P> | undefined;
   const loading = async (): Promise<ComponentType<P>> => {
-    const [screen] = await Promise.all([load(), loadRareStrings()]);
+    const screen = await load();
     return (loaded = screen);
   };
   loaders.push(loading);

@@ -22,6 +22,8 @@ import { useChatState } from './chat-provider.tsx';
 import { preloadForOffline } from './preload.ts';
 import { NotConnected } from './problems.tsx';
 import { getStyleSheet } from './shadow-styles.ts';
+import { LANGUAGES } from '../i18n/languages.ts';
+import { getLanguage } from '../i18n/strings.ts';
 
 export interface BoxProps {
   readonly className?: string | undefined;
@@ -49,7 +51,14 @@ export function Surface({ size, className, style, children }: SurfaceProps): Rea
       {root &&
         stringsKey !== undefined &&
         createPortal(
-          <div key={stringsKey} className="parley" data-theme={theme} {...BOUNDARY}>
+          <div
+            key={stringsKey}
+            className="parley"
+            data-theme={theme}
+            lang={getLanguage() === 'en' ? undefined : getLanguage()}
+            dir={LANGUAGES[getLanguage()]?.direction}
+            {...BOUNDARY}
+          >
             {client === undefined ? (
               size !== 'inline' && <NotConnected />
             ) : (

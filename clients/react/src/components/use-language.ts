@@ -1,10 +1,12 @@
 import { useEffect, useState } from 'react';
-import { enChat } from '../i18n/en-chat.ts';
-import { addEnglish, setLanguage, type Translation } from '../i18n/strings.ts';
+import { compileCatalog } from '../i18n/catalog.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { matchLanguage } from '../i18n/languages.ts';
+import { importMessages, setLanguage, type Translation } from '../i18n/strings.ts';
 import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 export interface LanguageOptions {
-  /** English and German are built in. Any other language uses English, except for its `strings`. */
+  /** A language tag, such as `de`. A language that is not built in uses English, except for its `strings`. */
   readonly language?: string | undefined;
   /** The locale for times and dates. Default: the browser's. */
   readonly locale?: string | undefined;
@@ -23,17 +25,18 @@ export function useLanguage({
     typeof value === 'function' ? String(value) : value,
   );
   const [applied, setApplied] = useState<string>();
-  const apply = useEffectEvent((builtIn?: Translation) => {
-    addEnglish(enChat);
-    setLanguage(checkLocale(locale), builtIn, strings);
+  const apply = useEffectEvent((id: string, messages: object = {}) => {
+    setLanguage(id, checkLocale(locale), ENGLISH, compileCatalog(id, messages), strings);
     setApplied(key);
   });
   useEffect(() => {
-    if (!/^de\b/i.test(language)) return apply();
+    const id = matchLanguage(language);
+    if (id === 'en') return apply(id);
     let isCurrent = true;
-    void import('../i18n/de.ts')
-      .catch(() => undefined)
-      .then((module) => isCurrent && apply(module?.de));
+    importMessages(id).then(
+      (module) => isCurrent && apply(id, module.default),
+      () => isCurrent && apply('en'),
+    );
     return () => void (isCurrent = false);
   }, [key, language]);
   return applied;

@@ -36,7 +36,7 @@ import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { useToast } from '../ui/toasts.tsx';
 import { rememberWritten } from '../timeline/written-mentions.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { OpenTask } from '../assistant/assistant-bar.tsx';
 import { type Commands, isLocalCommand, trySendHidden, useCommands } from './commands.ts';
 import { ComposerNote } from './composer-note.tsx';
@@ -77,12 +77,8 @@ const StagedList = lazyScreen(async () => (await import('../media/staged-list.ts
 const StagedPreviewNote = lazyScreen(
   async () => (await import('./staged-preview-note.tsx')).StagedPreviewNote,
 );
-const useAssistant = lazyModule(
-  async () => (await Promise.all([import('../assistant/assistant-bar.tsx'), loadRareStrings()]))[0],
-);
-const useNotices = lazyModule(
-  async () => (await Promise.all([import('./composer-notices.tsx'), loadRareStrings()]))[0],
-);
+const useAssistant = lazyModule(() => import('../assistant/assistant-bar.tsx'));
+const useNotices = lazyModule(() => import('./composer-notices.tsx'));
 
 export function Composer(props: ComposerProps): ReactNode {
   const assistant = useAssistant(useStore(useClient().features)?.has('assistant') === true);

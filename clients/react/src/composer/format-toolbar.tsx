@@ -16,6 +16,7 @@ import { insertLink, startMention, toggleCode, toggleLines, toggleStyle } from '
 import { parseDraft } from './parse-draft.ts';
 import { useIsBoxed } from './use-is-touch.ts';
 import './format-toolbar.css';
+import { getFlip } from '../i18n/direction.ts';
 
 interface FormatToolbarProps {
   readonly conversation: Conversation;
@@ -153,7 +154,8 @@ function getButtons(toolbar: HTMLElement): HTMLElement[] {
 function moveFocus(e: KeyboardEvent<HTMLElement>): void {
   const buttons = getButtons(e.currentTarget).filter((button) => button.offsetWidth > 0);
   const at = buttons.findIndex((button) => button === e.target);
-  const next = { ArrowRight: at + 1, ArrowLeft: at - 1, Home: 0, End: -1 }[e.key];
+  const flip = getFlip(e.target);
+  const next = { ArrowRight: at + flip, ArrowLeft: at - flip, Home: 0, End: -1 }[e.key];
   if (at < 0 || next === undefined || e.altKey) return;
   e.preventDefault();
   buttons.at(next % buttons.length)?.focus();

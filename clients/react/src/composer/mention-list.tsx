@@ -35,7 +35,7 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
                 <Icon name="bell" />
               </span>
               <span className="stack">
-                <span className="name">@{typeof option === 'string' ? option : option.handle}</span>
+                <bdi className="name">@{typeof option === 'string' ? option : option.handle}</bdi>
                 <span className="preview under clip">{describeGroup(option)}</span>
               </span>
             </>

@@ -1,26 +1,13 @@
 /** The element's own markup: the bubble's button and dialog, and the status that appears until the chat has loaded. */
+import { LANGUAGES, matchLanguage } from '../i18n/languages.ts';
+import type { Strings } from '../i18n/strings.ts';
 import styles from './frame.css?inline';
 
-const EN = {
-  chat: 'Chat',
-  close: 'Close',
-  unread: 'unread',
-  loading: 'Loading…',
-  chatNotLoaded: 'Couldn’t load the chat. Check your connection.',
-  tryAgain: 'Try again',
-  chatUpdated: 'The chat was updated. Reload the page to use it.',
-  reload: 'Reload page',
+/** The frame's few strings, by language. The build copies them from the catalogs. */
+declare const FRAME_STRINGS: Record<string, object> & {
+  en: Pick<Strings, 'chat' | 'close' | 'unread' | 'tryAgain' | 'reload' | NonNullable<Status>>;
 };
-const DE: typeof EN = {
-  chat: 'Chat',
-  close: 'Schließen',
-  unread: 'ungelesen',
-  loading: 'Wird geladen…',
-  chatNotLoaded: 'Der Chat konnte nicht geladen werden. Prüfe deine Verbindung.',
-  tryAgain: 'Erneut versuchen',
-  chatUpdated: 'Der Chat wurde aktualisiert. Lade die Seite neu, um ihn zu nutzen.',
-  reload: 'Seite neu laden',
-};
+
 const CHAT_ICON = 'M20 11.5a7.5 7.5 0 0 1-11 6.6L4 20l1.6-4.6A7.5 7.5 0 1 1 20 11.5Z';
 const CLOSE_ICON = 'M6 6l12 12M18 6 6 18';
 /** On these screens, the open bubble covers the page. */
@@ -55,7 +42,7 @@ export class Frame {
     this.#badge,
   );
   readonly #root = create('div', { className: 'frame' });
-  #strings = EN;
+  #strings = FRAME_STRINGS.en;
   #status: Status;
 
   constructor(host: HTMLElement, retry: () => void) {
@@ -82,8 +69,9 @@ export class Frame {
 
   update(isBubble: boolean, isVisible: boolean, overrides: object | undefined): void {
     const [root, panel, launcher] = [this.#root, this.#panel, this.#launcher];
-    const isGerman = /^\s*de\b/i.test(this.#host.getAttribute('language') ?? '');
-    this.#strings = { ...(isGerman ? DE : EN), ...overrides };
+    const language = matchLanguage(this.#host.getAttribute('language') ?? '');
+    this.#strings = { ...FRAME_STRINGS.en, ...FRAME_STRINGS[language], ...overrides };
+    panel.dir = LANGUAGES[language]?.direction ?? '';
     const label = this.#host.getAttribute('label') || this.#strings.chat;
     this.#title.textContent = this.#name.textContent = panel.ariaLabel = label;
     this.#close.ariaLabel = this.#strings.close;

@@ -9,6 +9,7 @@ import { renderEmojiNames } from './named-emoji.tsx';
 import { loadStandardEmoji, type StandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { useHost } from '../ui/host.ts';
+import { getFlip } from '../i18n/direction.ts';
 
 export interface EmojiPanelProps {
   readonly onSelect: (emoji: string) => void;
@@ -184,7 +185,8 @@ function EmojiGrid({ items, title, onSelect }: EmojiGridProps): ReactNode {
 
 /** Handles an arrow key, and returns the button that received the focus. */
 function moveFocus(e: KeyboardEvent, columns: number): HTMLElement | undefined {
-  const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -columns, ArrowDown: columns }[e.key];
+  const flip = getFlip(e.target);
+  const step = { ArrowLeft: -flip, ArrowRight: flip, ArrowUp: -columns, ArrowDown: columns }[e.key];
   if (step === undefined) return undefined;
   e.preventDefault();
   const buttons = [...e.currentTarget.querySelectorAll('button')];

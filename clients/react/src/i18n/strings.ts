@@ -1,9 +1,8 @@
-/** The UI strings in the page's language. The English files define all keys, and fill the gaps in a translation. */
-import { en } from './en.ts';
-import type { enChat } from './en-chat.ts';
-import type { enRare } from './en-rare.ts';
+/** The UI strings in the page's language. */
+import { mergeStrings } from './catalog.ts';
+import type { Messages } from './messages.gen.ts';
 
-export type Strings = typeof en & typeof enChat & typeof enRare;
+export type Strings = Messages;
 
 type Nested<T> = {
   readonly [K in keyof T]?: T[K] extends ((...args: never[]) => unknown) | readonly unknown[]
@@ -16,22 +15,23 @@ type Nested<T> = {
 /** Any subset of the strings. */
 export type Translation = Nested<Strings>;
 
-const page = {
-  english: { ...en },
-  translations: [] as readonly (object | undefined)[],
-  locale: undefined as string | undefined,
-};
+const page = { language: 'en', locale: undefined as string | undefined };
 
 /** The active strings. Components that are already mounted do not notice a change. */
-export const strings = { ...en } as Strings;
+export const strings = {} as Strings;
 
 /** Later translations take precedence. */
 export function setLanguage(
+  language: string,
   locale: string | undefined,
-  ...translations: (object | undefined)[]
+  ...translations: unknown[]
 ): void {
-  Object.assign(page, { locale, translations });
-  addEnglish({});
+  Object.assign(page, { language, locale });
+  Object.assign(strings, translations.reduce(mergeStrings));
+}
+
+export function getLanguage(): string {
+  return page.language;
 }
 
 /** The locale for times and dates, or undefined for the browser's default. */
@@ -39,22 +39,6 @@ export function getLocale(): string | undefined {
   return page.locale;
 }
 
-export function addEnglish(more: object): void {
-  Object.assign(page.english, more);
-  Object.assign(strings, page.translations.reduce(merge, page.english));
-}
-
-/** Loads the strings for rarely used screens. They are loaded on demand, together with those screens. */
-export async function loadRareStrings(): Promise<void> {
-  addEnglish((await import('./en-rare.ts')).enRare);
-}
-
-function merge(base: unknown, override: unknown): unknown {
-  if (!isGroup(base) || !isGroup(override)) return override ?? base;
-  const entries = Object.entries(override).map(([key, value]) => [key, merge(base[key], value)]);
-  return { ...base, ...Object.fromEntries(entries) };
-}
-
-function isGroup(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+export function importMessages(language: string): Promise<{ default: object }> {
+  return import(`./messages/${language}.json`) as Promise<{ default: object }>;
 }

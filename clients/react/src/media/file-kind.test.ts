@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { getFileKind, formatDuration, describeFiles } from './file-kind.ts';
-import { enChat } from '../i18n/en-chat.ts';
-import { addEnglish } from '../i18n/strings.ts';
 import { formatSize } from '../text/file-size.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { setLanguage } from '../i18n/strings.ts';
 
 describe('file descriptions', () => {
-  before(() => addEnglish(enChat));
+  before(() => setLanguage('en', undefined, ENGLISH));
 
   it('treat an image that browsers cannot display as a file', () => {
     const kinds = ['image/webp', 'image/svg+xml', 'video/mp4', 'audio/ogg', 'text/html', ''];

@@ -14,6 +14,7 @@ import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
 import { useRoot } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
+import { getFlip } from '../i18n/direction.ts';
 
 interface ViewerProps extends FileRef {
   readonly onClose: () => void;
@@ -22,8 +23,9 @@ interface ViewerProps extends FileRef {
 export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
   const [shown, setShown] = useState<FileRef>({ row, index });
   const image = useRef<HTMLImageElement>(null);
+  const root = useRoot();
   const gestures = usePanZoom(image, (direction) =>
-    direction === 'down' ? close() : neighbour(direction === 'left' ? 1 : -1)?.(),
+    direction === 'down' ? close() : neighbour((direction === 'left' ? 1 : -1) * getFlip(root))?.(),
   );
   const { transform: view, reset, toggle } = gestures;
   const pictures = findImages(useStore(useConversationScope().timeline).rows);
@@ -146,8 +148,8 @@ function createKeyHandler(
   return (e) => {
     e.stopPropagation();
     const actions: Readonly<Record<string, (() => void) | undefined>> = {
-      ArrowLeft: neighbour(-1),
-      ArrowRight: neighbour(1),
+      ArrowLeft: neighbour(-getFlip(e.target)),
+      ArrowRight: neighbour(getFlip(e.target)),
       '+': () => zoom(1.5),
       '=': () => zoom(1.5),
       '-': () => zoom(1 / 1.5),

@@ -8,8 +8,8 @@ import {
   computeStatus,
   statusText,
 } from './status.ts';
-import { enChat } from '../i18n/en-chat.ts';
-import { addEnglish } from '../i18n/strings.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { setLanguage } from '../i18n/strings.ts';
 
 const LIVE = {
   phase: 'live' as const,
@@ -28,7 +28,7 @@ const createInputs = (waiting: number, isLate: boolean, line = OPEN): StatusInpu
 });
 
 describe('status', () => {
-  before(() => addEnglish(enChat));
+  before(() => setLanguage('en', undefined, ENGLISH));
 
   it('shows nothing for a short disconnect', () => {
     assert.equal(computeStatus({ ...LIVE, phase: 'offline' }, createInputs(2, false)), undefined);

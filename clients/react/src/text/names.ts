@@ -1,6 +1,7 @@
 /** Formats user names for display and detects names that look alike. */
 import { SYSTEM_USER_ID, type User } from '@parley/sdk';
-import { strings } from '../i18n/strings.ts';
+import { isolate } from '../i18n/catalog.ts';
+import { getLanguage, strings } from '../i18n/strings.ts';
 
 /** Returns the display name, falling back to the username, or '' if neither is known yet. */
 export function getDisplayName(user: User | undefined): string {
@@ -13,7 +14,7 @@ export function getDisplayName(user: User | undefined): string {
 export function getHandle(user: User | undefined): string {
   // Guests and webhooks have numeric usernames that aren't used for looking them up.
   if (user?.username === undefined || user.kind === 'guest' || user.kind === 'service') return '';
-  return user.username === getDisplayName(user) ? '' : `@${user.username}`;
+  return user.username === getDisplayName(user) ? '' : isolate(`@${user.username}`, getLanguage());
 }
 
 /** An application's users have usernames that are derived from their IDs, which nobody types. */

@@ -3,9 +3,7 @@ import { strings } from '../i18n/strings.ts';
 
 export function describeReason(reason: string | undefined): string {
   if (reason === undefined) return strings.otherwise;
-  // The chat UI's strings are not available until its code has loaded.
-  const ofChat = strings.chatReasons as typeof strings.chatReasons | undefined;
-  return strings.reasons[reason] ?? ofChat?.[reason] ?? strings.otherwise;
+  return strings.reasons[reason] ?? strings.chatReasons[reason] ?? strings.otherwise;
 }
 
 export function describeError(error: unknown): string {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { MessageRef, MessageRow, Reason, SendState } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { getFailure, isEditable } from './failure.ts';
-import { enChat } from '../i18n/en-chat.ts';
-import { addEnglish } from '../i18n/strings.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { setLanguage } from '../i18n/strings.ts';
 
 const ROW: MessageRow = {
   is: 'message',
@@ -18,7 +18,7 @@ const ROW: MessageRow = {
 };
 
 describe('row failures', () => {
-  before(() => addEnglish(enChat));
+  before(() => setLanguage('en', undefined, ENGLISH));
 
   it('are not reported for a message that is still in flight', () => {
     assert.equal(getFailure(ROW), undefined);

@@ -24,7 +24,7 @@ import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { Attachments } from '../media/attachments.tsx';
 import { LinkPreview } from '../media/link-preview.tsx';
 import { isOnlyEmoji } from '../text/emoji.ts';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ThreadLink } from '../threads/thread-link.tsx';
 import { MessageSlot } from '../user-data/slots.tsx';
 import { Buttons } from './buttons.tsx';
@@ -38,6 +38,7 @@ import { LinkContext } from './text-link.tsx';
 import { writtenMentions } from './written-mentions.ts';
 import { useHost } from '../ui/host.ts';
 import { useConversationScope } from '../media/files.tsx';
+import { SenderHints } from './sender-hints.tsx';
 
 export interface FeedItemProps {
   readonly isActive: boolean;
@@ -78,7 +79,6 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   // Animate the message into place if the user has just written it.
   const [isFresh] = useState(row.sequence === undefined);
   const hasHint = !row.deleted && (isUndecrypted(state) || writtenMentions.has(row.key));
-  const hints = useHints(hasHint);
   const isWorkspace = useLayout() === 'workspace';
   const hasByline = isWorkspace && run.first;
   const label = [
@@ -138,15 +138,11 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
         <Reactions row={row} isActive={props.isActive} actions={actions} />
       )}
       <ThreadLink row={row} isActive={props.isActive} />
-      {hints && hasHint && <hints.SenderHints row={row} isActive={props.isActive} />}
+      {hasHint && <SenderHints row={row} isActive={props.isActive} />}
       {failure !== undefined && <FailureNotice failure={failure} />}
     </article>
   );
 });
-
-const useHints = lazyModule(
-  async () => (await Promise.all([import('./sender-hints.tsx'), loadRareStrings()]))[0],
-);
 
 function getTick(
   state: SendState | undefined,
@@ -274,9 +270,7 @@ function getChips({ reactions, content }: MessageRow): MessageRow['reactions'] {
   return reactions.filter(({ emoji }) => findVotedOption(content?.poll, emoji) < 0);
 }
 
-const useCards = lazyModule(
-  async () => (await Promise.all([import('./message-cards.tsx'), loadRareStrings()]))[0],
-);
+const useCards = lazyModule(() => import('./message-cards.tsx'));
 
 function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }): ReactNode {
   const cards = useCards((row.content?.poll ?? row.content?.custom) !== undefined);

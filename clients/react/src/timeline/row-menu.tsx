@@ -16,7 +16,6 @@ import {
 import { flushSync } from 'react-dom';
 import { Icon } from '../ui/icons.tsx';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from '../ui/menu.ts';
-import { lazyModule } from '../ui/lazy-module.ts';
 import {
   DeleteSheet,
   ReactionSheet,
@@ -30,7 +29,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
 import { useCopy } from '../ui/toasts.tsx';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { MessageSlot } from '../user-data/slots.tsx';
 import { RemindItem } from '../schedule/remind-item.tsx';
 import { getFailure } from './failure.ts';
@@ -39,6 +38,7 @@ import { ReceiptSummary } from './receipt-summary.tsx';
 import { type Action, getActions, getDeleteScopes } from './row-actions.ts';
 import { useMe } from '@parley/sdk/react';
 import { useHost } from '../ui/host.ts';
+import { RowShortcuts } from './row-shortcuts.tsx';
 
 export interface RowMenuHandle {
   readonly open: (key: string, near: MenuAnchor) => void;
@@ -51,10 +51,6 @@ interface RowMenuProps {
   readonly reply: (key: string) => void;
   readonly markUnread: ((key: string) => void) | undefined;
 }
-
-const useShortcuts = lazyModule(
-  async () => (await Promise.all([import('./row-shortcuts.tsx'), loadRareStrings()]))[0],
-);
 
 export const RowMenu = forwardRef(function RowMenu(
   props: RowMenuProps,
@@ -70,7 +66,6 @@ export const RowMenu = forwardRef(function RowMenu(
   );
   useImperativeHandle(ref, () => ({ open }));
   const listActions = useActions(props, setSheet);
-  const shortcuts = useShortcuts(true);
   const react = (emoji: string): void => toggleReaction(conversation, row, emoji);
   const pickEmoji = (rowKey: string): void => {
     setKey(rowKey);
@@ -98,14 +93,13 @@ export const RowMenu = forwardRef(function RowMenu(
           />
         )}
       </div>
-      {shortcuts && (
-        <shortcuts.RowShortcuts
-          {...{ conversation, listActions, pickEmoji }}
-          rows={props.rows}
-          menu={popover}
-          openMenu={open}
-        />
-      )}
+
+      <RowShortcuts
+        {...{ conversation, listActions, pickEmoji }}
+        rows={props.rows}
+        menu={popover}
+        openMenu={open}
+      />
       <EmojiPopover ref={picker} onSelect={react} />
       {sheet !== undefined && row !== undefined && (
         <RowSheet

@@ -39,7 +39,7 @@ export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps):
       aria-setsize={props.setSize}
     >
       {isSecurity && <Icon name="lock" size={14} />}
-      {custom === undefined ? <bdi>{text}</bdi> : custom}
+      {custom === undefined ? <span>{text}</span> : custom}
       {added.length > NAMED_MAX && (
         <ReaderNames
           summary={strings.showAllReaders}

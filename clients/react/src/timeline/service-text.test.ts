@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { ServiceRow } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { formatServiceRow, getNamedUsers } from './service-text.ts';
-import { enChat } from '../i18n/en-chat.ts';
-import { addEnglish } from '../i18n/strings.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { setLanguage } from '../i18n/strings.ts';
 
 const getName = (id: string): string => id.toUpperCase();
 const row = (more: Partial<ServiceRow>): ServiceRow => ({
@@ -15,7 +15,7 @@ const row = (more: Partial<ServiceRow>): ServiceRow => ({
 });
 
 describe('service rows', () => {
-  before(() => addEnglish(enChat));
+  before(() => setLanguage('en', undefined, ENGLISH));
 
   it('show who created a group and its name', () => {
     const made = row({ created: { name: 'Crew', by: 'a', users: ['a', 'b'] } });

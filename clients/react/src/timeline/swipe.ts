@@ -1,4 +1,5 @@
-/** Detects a swipe to the right on a message. The browser cancels the pointer if the user scrolls instead. */
+/** Detects a swipe in the reading direction on a message. The browser cancels the pointer if the user scrolls instead. */
+import { getFlip } from '../i18n/direction.ts';
 
 interface Swipe {
   readonly row: HTMLElement;
@@ -32,7 +33,8 @@ export function watchSwipes(
   };
   const move = (e: PointerEvent): void => {
     if (swipe === undefined || swipe.row.hasAttribute('data-pressed')) return;
-    const offset = Math.max(0, Math.min(e.clientX - swipe.startX - START_PX, OFFSET_PX_MAX));
+    const distance = (e.clientX - swipe.startX) * getFlip(swipe.row);
+    const offset = Math.max(0, Math.min(distance - START_PX, OFFSET_PX_MAX));
     swipe.row.style.setProperty('--swipe', String(offset));
     swipe.row.dataset['swipe'] = offset >= TRIGGER_PX ? 'ready' : 'moving';
   };

@@ -4,6 +4,7 @@
  */
 import type { KeyboardEvent } from 'react';
 import { getFocused } from './focus.ts';
+import { getFlip } from '../i18n/direction.ts';
 
 const GAP_PX = 6;
 const EDGE_PX = 8;
@@ -27,7 +28,8 @@ export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
   const box = host?.getBoundingClientRect() ?? new DOMRect(0, 0, innerWidth, innerHeight);
   const bottom = above < Math.max(0, box.top) ? innerHeight : Math.min(box.bottom, innerHeight);
   const top = below + height + EDGE_PX < bottom ? below : above;
-  const isAtEnd = from.left + from.right > box.left + box.right && from.width > 0;
+  const isAtEnd =
+    from.width > 0 ? from.left + from.right > box.left + box.right : getFlip(menu) < 0;
   const aligned = isAtEnd ? from.right - width : from.left;
   const left =
     host && !menu.closest('dialog')
@@ -47,8 +49,8 @@ export function handleMenuKey(e: KeyboardEvent<HTMLElement>, close: () => void):
   const next = {
     ArrowDown: down,
     ArrowUp: at - 1,
-    ArrowRight: isBeside ? at + 1 : undefined,
-    ArrowLeft: isBeside ? at - 1 : undefined,
+    ArrowRight: isBeside ? at + getFlip(e.target) : undefined,
+    ArrowLeft: isBeside ? at - getFlip(e.target) : undefined,
     Home: 0,
     End: -1,
   }[e.key];

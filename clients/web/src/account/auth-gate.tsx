@@ -3,7 +3,6 @@ import type { User } from '@parley/sdk';
 import type { Auth, SignUp } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import { loadRareStrings, loadChatStrings } from '../i18n/strings.ts';
 import type { SignInValues } from './form-validation.ts';
 import { parseJoinCode, leaveJoinPage } from './join-link.ts';
 import { saveUsername, readUsername } from './session-store.ts';
@@ -13,38 +12,19 @@ import { SignIn, type SignInProps } from './sign-in.tsx';
 import { hasSignupParam, readInviteParam, readUsernameParam } from './signup-policy.ts';
 import { useSignupPolicy } from './use-signup-policy.ts';
 
-const InvitePage = lazy(async () => {
-  const [screen] = await Promise.all([import('./invite-page.tsx'), loadAuthStrings()]);
-  return { default: screen.InvitePage };
-});
-const LinkCheck = lazy(async () => {
-  const [screen] = await Promise.all([import('./link-check.tsx'), loadAuthStrings()]);
-  return { default: screen.LinkCheck };
-});
-const SetupPage = lazy(async () => {
-  const [screen] = await Promise.all([import('./setup-page.tsx'), loadAuthStrings()]);
-  return { default: screen.SetupPage };
-});
-const NextStep = lazy(async () => {
-  const [screen] = await Promise.all([import('./next-step.tsx'), loadAuthStrings()]);
-  return { default: screen.NextStep };
-});
-const VerifyEmail = lazy(async () => {
-  const [screen] = await Promise.all([import('./verify-email.tsx'), loadAuthStrings()]);
-  return { default: screen.VerifyEmail };
-});
-const ForgotPassword = lazy(async () => {
-  const [screen] = await Promise.all([import('./forgot-password.tsx'), loadAuthStrings()]);
-  return { default: screen.ForgotPassword };
-});
-const NewPassword = lazy(async () => {
-  const [screen] = await Promise.all([import('./forgot-password.tsx'), loadAuthStrings()]);
-  return { default: screen.NewPassword };
-});
-
-async function loadAuthStrings(): Promise<void> {
-  await Promise.all([loadChatStrings(), loadRareStrings()]);
-}
+const InvitePage = lazy(async () => ({ default: (await import('./invite-page.tsx')).InvitePage }));
+const LinkCheck = lazy(async () => ({ default: (await import('./link-check.tsx')).LinkCheck }));
+const SetupPage = lazy(async () => ({ default: (await import('./setup-page.tsx')).SetupPage }));
+const NextStep = lazy(async () => ({ default: (await import('./next-step.tsx')).NextStep }));
+const VerifyEmail = lazy(async () => ({
+  default: (await import('./verify-email.tsx')).VerifyEmail,
+}));
+const ForgotPassword = lazy(async () => ({
+  default: (await import('./forgot-password.tsx')).ForgotPassword,
+}));
+const NewPassword = lazy(async () => ({
+  default: (await import('./forgot-password.tsx')).NewPassword,
+}));
 
 interface AuthGateProps {
   readonly auth: Auth;

@@ -8,6 +8,12 @@ import {
   parsePolicy,
   readUsernameParam,
 } from './signup-policy.ts';
+import { compileCatalog } from '@parley/react/internal/i18n/catalog.ts';
+import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
+import { setLanguage } from '@parley/react/internal/i18n/strings.ts';
+import messages from '../i18n/messages/en.json' with { type: 'json' };
+
+setLanguage('en', undefined, ENGLISH, compileCatalog('en', messages));
 
 const ENTRY: SignInValues = {
   mode: 'sign-up',

@@ -228,7 +228,8 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
  * check, but not the rule about domains.
  */
 function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
-  if (terms.signupDomains.length > 0) return strings.emailOf(terms.signupDomains);
+  if (terms.signupDomains.length > 0)
+    return strings.emailOf(terms.signupDomains.join(` ${strings.or} `));
   if (terms.emails && readEmailParam(location.search)) return strings.emailNotes.email;
   return isInvited || !terms.emails ? undefined : terms.check && strings.emailNotes[terms.check];
 }

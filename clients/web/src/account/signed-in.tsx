@@ -2,7 +2,7 @@
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { StartupPlaceholder } from '../list/startup-placeholder.tsx';
-import { loadChatStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { loadLayout } from '../settings/layout-cache.ts';
 import type { SessionProps } from './session.tsx';
 
@@ -41,7 +41,7 @@ export function SignedIn({ isHidden, ...props }: SignedInProps): ReactNode {
 function useSession(): LoadState {
   const [loaded, setLoaded] = useState<LoadState>(undefined);
   useEffect(() => {
-    Promise.all([import('./session.tsx'), loadChatStrings(), loadLayout()]).then(
+    Promise.all([import('./session.tsx'), loadLayout()]).then(
       ([{ Session }]) => setLoaded(() => Session),
       () => setLoaded('failed'),
     );

@@ -22,6 +22,7 @@ import { Reports } from './reports.tsx';
 import { adminStrings, useLayoutStrings } from './admin-strings.ts';
 import { Server } from './server.tsx';
 import { Trace } from './trace.tsx';
+import { getDirection } from '@parley/react/internal/i18n/languages.ts';
 
 export { loadAdminStrings } from './admin-strings.ts';
 
@@ -74,7 +75,12 @@ function Layout({ chatLink }: { chatLink: string }): ReactNode {
     </li>
   );
   return (
-    <div className="shell" data-pane={page === undefined ? 'list' : 'talk'}>
+    <div
+      className="shell"
+      lang={adminStrings.languageTag}
+      dir={getDirection(adminStrings.languageTag)}
+      data-pane={page === undefined ? 'list' : 'talk'}
+    >
       <nav className="region region-list" aria-label={adminStrings.administration}>
         <header className="head">
           <a className="icon-button" href={chatLink} aria-label={adminStrings.toChats}>

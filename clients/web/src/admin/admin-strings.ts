@@ -1,21 +1,18 @@
 /** The console's strings, in the page's language. They are bundled with the console, because few users open it. */
-import type { enAdminLayouts } from '../i18n/en-admin-layouts.ts';
+import { mergeStrings } from '@parley/react/internal/i18n/catalog.ts';
+import { MESSAGE_COUNT, type Messages } from '../i18n/console.gen.ts';
+import { loadCatalog } from '../i18n/load-catalog.ts';
 import { useCachedLayout } from '../settings/layout-cache.ts';
 
-type LayoutStrings = typeof enAdminLayouts;
-
-const LANGUAGES: Readonly<Record<string, () => Promise<LayoutStrings>>> = {
-  en: async () => (await import('../i18n/en-admin-layouts.ts')).enAdminLayouts,
-  de: async () => (await import('../i18n/de-admin-layouts.ts')).deAdminLayouts,
-};
-
-export const adminStrings = {} as LayoutStrings['messenger'];
-let loaded: LayoutStrings | undefined;
+export const adminStrings = {} as Messages;
+let loaded: Record<string, unknown> | undefined;
 
 export async function loadAdminStrings(): Promise<void> {
-  const load = LANGUAGES[document.documentElement.lang] ?? LANGUAGES['en'];
-  loaded = await load?.();
-  Object.assign(adminStrings, loaded?.messenger);
+  const load = (id: string): Promise<unknown> => import(`../i18n/console/${id}.json`);
+  const messenger = await loadCatalog(document.documentElement.lang, MESSAGE_COUNT, load);
+  Object.assign(adminStrings, messenger);
+  // The workspace layout calls groups channels.
+  loaded = { messenger, workspace: mergeStrings(messenger, adminStrings.inWorkspace) };
 }
 
 /** Switches `adminStrings` to the user's layout. Call this in the console's root, so that a change renders every page. */

@@ -227,5 +227,5 @@ export function formatBytes(bytes = 0): string {
     unit,
     maximumFractionDigits: size < 10 && at > 0 ? 1 : 0,
   } as const;
-  return new Intl.NumberFormat(document.documentElement.lang, options).format(size);
+  return new Intl.NumberFormat(adminStrings.languageTag, options).format(size);
 }

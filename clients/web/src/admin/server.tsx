@@ -98,11 +98,13 @@ function SearchIndexStatus(): ReactNode {
         <DetailList
           of={[
             [
-              adminStrings.indexFacts(
-                answer.shardsWhole ?? 0,
-                answer.shards ?? 0,
-                formatBytes(answer.bytes),
-              ),
+              answer.shardsWhole === answer.shards
+                ? adminStrings.indexComplete(formatBytes(answer.bytes))
+                : adminStrings.indexFacts(
+                    answer.shardsWhole ?? 0,
+                    answer.shards ?? 0,
+                    formatBytes(answer.bytes),
+                  ),
               <ActionButton
                 key="rebuild"
                 label={adminStrings.rebuild}

@@ -239,9 +239,7 @@ function formatValue({ name, type, unit }: Setting, value = ''): string {
     return adminStrings.channelRoles[value] ?? value;
   if (type === 'choice') return adminStrings.settingChoices[value] ?? value;
   if (value === '0' && RETENTION.test(name)) return adminStrings.forever;
-  return isBaseUnit(unit)
-    ? formatQuantity(Number(value), unit, document.documentElement.lang)
-    : value;
+  return isBaseUnit(unit) ? formatQuantity(Number(value), unit, adminStrings.languageTag) : value;
 }
 
 function parseValue(setting: Setting, input: string): Change | { readonly error: string } {
@@ -257,8 +255,7 @@ function parseValue(setting: Setting, input: string): Change | { readonly error:
   const value = isForever ? 0 : parseQuantity(text, unit);
   if (value === undefined) return { error: adminStrings.unitNeeded[unit] };
   if (value >= min && value <= max) return { value: String(value) };
-  const format = (bound: number): string =>
-    formatQuantity(bound, unit, document.documentElement.lang);
+  const format = (bound: number): string => formatQuantity(bound, unit, adminStrings.languageTag);
   return { error: adminStrings.outOfRange(format(min), format(max)) };
 }
 

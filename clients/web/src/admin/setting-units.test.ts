@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { LANGUAGES } from '../i18n/strings.ts';
+import { LANGUAGES } from '@parley/react/internal/i18n/languages.ts';
 import { formatQuantity, parseQuantity } from './setting-units.ts';
+
+const CONSOLE_LANGUAGES = Object.keys(LANGUAGES).filter((id) =>
+  readFileSync(new URL(`../i18n/console/${id}.json`, import.meta.url)).includes('"languageTag"'),
+);
 
 describe('setting units', () => {
   it('format and parse durations and sizes', () => {
@@ -22,7 +27,7 @@ describe('setting units', () => {
     fc.assert(
       fc.property(fc.nat(5000), scales, (count, scale) => {
         for (const base of ['ms', 'bytes'] as const)
-          for (const language of Object.keys(LANGUAGES))
+          for (const language of CONSOLE_LANGUAGES)
             assert.equal(
               parseQuantity(formatQuantity(count * scale, base, language), base),
               count * scale,

@@ -5,7 +5,7 @@ import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'r
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import {
   CallContext,
@@ -14,8 +14,7 @@ import {
 } from '@parley/react/internal/calls/call-context.ts';
 import type * as layer from './call-layer.tsx';
 
-const loadLayer = async (): Promise<typeof layer> =>
-  (await Promise.all([import('./call-layer.tsx'), loadRareStrings()]))[0];
+const loadLayer = async (): Promise<typeof layer> => import('./call-layer.tsx');
 
 export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   const client = useClient();

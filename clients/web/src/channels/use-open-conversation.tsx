@@ -1,9 +1,9 @@
 /** Resolves the conversation in the URL. If the user is not a member, it may be a channel that they can preview. */
 import type { Client, Conversation } from '@parley/sdk';
 import { type ReactNode, useCallback, useMemo, useSyncExternalStore } from 'react';
-import { lazyWebScreen } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 
-const ChannelPreview = lazyWebScreen(
+const ChannelPreview = lazyScreen(
   async () => (await import('./channel-preview.tsx')).ChannelPreview,
 );
 

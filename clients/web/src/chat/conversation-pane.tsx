@@ -12,9 +12,9 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { openConversation } from './route.ts';
-import { lazyWebScreen } from './web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 
-const PinList = lazyWebScreen(async () => (await import('../list/pin-list.tsx')).PinList);
+const PinList = lazyScreen(async () => (await import('../list/pin-list.tsx')).PinList);
 
 interface ConversationPaneProps {
   readonly conversation: Conversation;

@@ -3,21 +3,37 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { deAdminLayouts } from './de-admin-layouts.ts';
-import { de } from './de.ts';
-import { enAdminLayouts } from './en-admin-layouts.ts';
-import { enAdmin } from './en-admin.ts';
-import { resolveLanguage, resolveLocale } from './strings.ts';
+import { compileCatalog, mergeStrings } from '@parley/react/internal/i18n/catalog.ts';
+import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
+import type { Messages } from './console.gen.ts';
+import deAdmin from './console/de.json' with { type: 'json' };
+import enAdmin from './console/en.json' with { type: 'json' };
+import { loadCatalog } from './load-catalog.ts';
+import en from './messages/en.json' with { type: 'json' };
+import { resolveLocale } from './strings.ts';
 
 const SOURCES = ['..', '../../../react/src'].map((path) =>
   fileURLToPath(new URL(path, import.meta.url)),
 );
 
 describe('languages', () => {
-  it('use the chosen language, then the reader’s first supported language, then English', () => {
-    assert.equal(resolveLanguage(undefined, ['fr-FR', 'de-AT', 'en-GB']), 'de');
-    assert.equal(resolveLanguage(undefined, ['fr-FR']), 'en');
-    assert.equal(resolveLanguage('en', ['de-DE']), 'en');
+  it('download English only for a language that is incomplete or unavailable', async () => {
+    const files: Record<string, object> = {
+      en: { a: 'A', b: 'B' },
+      de: { a: 'Ä', b: 'ß' },
+      es: { a: 'Á', b: '' },
+    };
+    const load = async (language: string): Promise<unknown[]> => {
+      const requested: string[] = [];
+      const loaded = await loadCatalog(language, 2, async (id) => {
+        requested.push(id);
+        return { default: files[id] ?? assert.fail('offline') };
+      });
+      return [loaded, ...requested];
+    };
+    assert.deepEqual(await load('de'), [files['de'], 'de']);
+    assert.deepEqual(await load('es'), [{ a: 'Á', b: 'B' }, 'es', 'en']);
+    assert.deepEqual(await load('ja'), [files['en'], 'ja', 'en']);
   });
 
   it('format times for the reader’s region, or for the chosen language if the reader does not list it', () => {
@@ -38,30 +54,34 @@ describe('languages', () => {
       'utf8',
     );
     const readers = code + summary.replaceAll('labels.', 'strings.');
-    const unused = Object.keys(de).filter(
+    const unused = Object.keys({ ...ENGLISH, ...compileCatalog('en', en) }).filter(
       (name) => !new RegExp(`strings\\.${name}\\b`).test(readers),
     );
-    assert.deepEqual(unused, []);
-    const unusedAdmin = Object.keys(enAdmin).filter(
+    // The formatter, the element's frame and the service worker read these by name.
+    assert.deepEqual(unused, [
+      'grammar',
+      'chatNotLoaded',
+      'chatUpdated',
+      'pushedMessage',
+      'pushedCall',
+    ]);
+    const unusedAdmin = Object.keys(compileCatalog('en', enAdmin)).filter(
       (name) => !new RegExp(`adminStrings\\.${name}\\b`).test(code),
     );
     assert.deepEqual(unusedAdmin, []);
   });
 
   it('give each setting in the console its own label', () => {
-    for (const layouts of [enAdminLayouts, deAdminLayouts])
-      for (const { settingTexts } of Object.values(layouts)) {
+    for (const catalog of [enAdmin, deAdmin])
+      for (const { settingTexts } of [
+        catalog,
+        mergeStrings(catalog, catalog.inWorkspace),
+      ] as Messages[]) {
         const labels = Object.values(settingTexts).map(([label]) => label);
         assert.deepEqual(
           labels.filter((label, index) => labels.indexOf(label) !== index),
           [],
         );
       }
-  });
-
-  it('address the current user with correct grammar in German', () => {
-    assert.equal(de.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
-    assert.equal(de.added('du', ['Bo']), 'du hast Bo hinzugefügt');
-    assert.equal(de.left(['du']), 'du bist ausgetreten');
   });
 });

@@ -64,7 +64,11 @@ export function InfoBody({ conversation }: InfoProps): ReactNode {
           <BotBadge user={peer} />
           {info.encrypted && <LockBadge />}
         </h3>
-        {!isGroup && peer?.username !== undefined && <p className="muted">@{peer.username}</p>}
+        {!isGroup && peer?.username !== undefined && (
+          <p className="muted" dir="ltr">
+            @{peer.username}
+          </p>
+        )}
         {!isGroup && peer?.title && <p dir="auto">{peer.title}</p>}
         {!isGroup && (peer?.statusText || peer?.statusEmoji) && <StatusSummary user={peer} />}
         {isGroup && <p className="muted">{strings.people(info.memberCount)}</p>}

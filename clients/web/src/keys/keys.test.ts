@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { enRare } from '../i18n/en-rare.ts';
+import en from '../i18n/messages/en.json' with { type: 'json' };
 import { type KeyPress, getKeyName } from '@parley/react/internal/keys/keys.ts';
 
 function press(key: string, more: Partial<KeyPress> = {}): KeyPress {
@@ -26,7 +26,7 @@ describe('key names', () => {
   });
 
   it('appear once each in the help sheet', () => {
-    const keys = enRare.keys.map(([key]) => key);
+    const keys = en.keys.map(([key]) => key);
     assert.equal(new Set(keys).size, keys.length);
   });
 });

@@ -6,7 +6,7 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
-import { lazyWebScreen } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { countActivity, formatCount } from '../unread/counts.ts';
 import { useActivityItems, useUnreadCounts } from '../unread/use-counts.ts';
@@ -25,13 +25,13 @@ const TABS: readonly Tab[] = [
   {
     view: 'dms',
     icon: 'person',
-    Body: lazyWebScreen(async () => (await import('../pages/dms-page.tsx')).DmsPage),
+    Body: lazyScreen(async () => (await import('../pages/dms-page.tsx')).DmsPage),
   },
   {
     view: 'channels',
     icon: 'hash',
     needsOneOf: ['channels'],
-    Body: lazyWebScreen(
+    Body: lazyScreen(
       async () => (await import('../channels/channel-directory.tsx')).ChannelDirectory,
     ),
   },
@@ -39,21 +39,19 @@ const TABS: readonly Tab[] = [
     view: 'threads',
     icon: 'thread',
     needsOneOf: ['threads'],
-    Body: lazyWebScreen(async () => (await import('../threads/threads-view.tsx')).ThreadsView),
+    Body: lazyScreen(async () => (await import('../threads/threads-view.tsx')).ThreadsView),
   },
   {
     view: 'activity',
     icon: 'bell',
     needsOneOf: ['activity'],
-    Body: lazyWebScreen(
-      async () => (await import('../notifications/activity-view.tsx')).ActivityView,
-    ),
+    Body: lazyScreen(async () => (await import('../notifications/activity-view.tsx')).ActivityView),
   },
   {
     view: 'later',
     icon: 'bookmark',
     needsOneOf: ['userData', 'scheduling'],
-    Body: lazyWebScreen(async () => (await import('../later/later-view.tsx')).LaterView),
+    Body: lazyScreen(async () => (await import('../later/later-view.tsx')).LaterView),
   },
 ];
 

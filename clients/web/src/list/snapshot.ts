@@ -64,7 +64,7 @@ export function parseSnapshot(text: string | null): Snapshot | undefined {
 
 /** The script's file name identifies the build, because it is derived from the build's entire contents. */
 export function getBuildKey(): string {
-  const script = document.querySelector<HTMLScriptElement>('script[type="module"]');
+  const script = document.querySelector<HTMLScriptElement>('script[src*="/start-"]');
   return `${script?.src} ${document.documentElement.lang}`;
 }
 

@@ -12,7 +12,7 @@ import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openPage } from '../chat/route.ts';
-import { lazyWebScreen } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { showSidebarView } from './sidebar-view.ts';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
@@ -24,7 +24,7 @@ export interface WelcomeProps {
   readonly onMessage: (userId: string) => void;
 }
 
-const InviteSheet = lazyWebScreen(
+const InviteSheet = lazyScreen(
   async () => (await import('../account/invite-people.tsx')).InviteSheet,
 );
 

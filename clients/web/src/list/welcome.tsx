@@ -2,12 +2,10 @@
 import { useConversations } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { WelcomeProps } from './suggestions.tsx';
 
-const useSuggestions = lazyModule(
-  async () => (await Promise.all([import('./suggestions.tsx'), loadRareStrings()]))[0],
-);
+const useSuggestions = lazyModule(() => import('./suggestions.tsx'));
 
 export function Welcome(props: WelcomeProps): ReactNode {
   const [{ total, freshness }] = useConversations({ filter: 'all' }, 1);

@@ -122,7 +122,7 @@ function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): Rea
   const name = useName(userId) || strings.someone;
   const userIds = [...new Set(group.map((each) => each.userId))];
   const second = useName(userIds[1]) || strings.someone;
-  const names = userIds.length > 1 ? strings.reactors([name, second], userIds.length - 2) : name;
+  const names = userIds.length > 1 ? strings.reactors(name, second, userIds.length - 2) : name;
   const { formatShort } = useTimes();
   const open = (): void => {
     onOpen(item.key);

@@ -2,11 +2,8 @@
 import type { ReactNode } from 'react';
 import { useClient, useStore } from '@parley/sdk/react';
 import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
-import { loadRareStrings } from '../i18n/strings.ts';
 
-const useNotifierModule = lazyModule(
-  async () => (await Promise.all([import('./notifier.ts'), loadRareStrings()]))[0],
-);
+const useNotifierModule = lazyModule(() => import('./notifier.ts'));
 
 export function NotifierSlot(): ReactNode {
   const { phase } = useStore(useClient().connection);

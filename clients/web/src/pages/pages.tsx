@@ -2,7 +2,8 @@
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { FindResults, lazyWebScreen } from '../chat/web-screens.tsx';
+import { FindResults } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import {
   closeConversation,
   openConversation,
@@ -20,8 +21,8 @@ import { type SearchScope, useSearchRequests } from '../list/search-request.ts';
 import { SidebarBody, SidebarTabs } from '../list/sidebar-tabs.tsx';
 import { BackCount } from '../unread/unread-title.tsx';
 
-const UnreadPage = lazyWebScreen(async () => (await import('./unread-page.tsx')).UnreadPage);
-const ArchivePage = lazyWebScreen(async () => (await import('./archive-page.tsx')).ArchivePage);
+const UnreadPage = lazyScreen(async () => (await import('./unread-page.tsx')).UnreadPage);
+const ArchivePage = lazyScreen(async () => (await import('./archive-page.tsx')).ArchivePage);
 
 export function Pages(): ReactNode {
   const page = usePageRoute();

@@ -29,7 +29,11 @@ export function Profile(): ReactNode {
       <div className="person-line">
         <FlagAvatar id={me.userId} name={getDisplayName(me)} size="big" />
         <div className="stack grow">
-          {Boolean(me.username) && <b className="clip">@{me.username}</b>}
+          {Boolean(me.username) && (
+            <b className="clip" dir="ltr">
+              @{me.username}
+            </b>
+          )}
           {client.features.get()?.has('media') === true && (
             <PhotoButton
               hasPicture={Boolean(me.pictureMediaId)}

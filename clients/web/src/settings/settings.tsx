@@ -13,7 +13,7 @@ import { EmojiPage } from '@parley/react/internal/emoji/emoji-sheet.tsx';
 import { EncryptionPage } from '../encryption/encryption-page.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { NotificationsPage } from '../notifications/settings-page.tsx';
-import { getChosenLanguage, chooseLanguage, LANGUAGES, strings } from '../i18n/strings.ts';
+import { getChosenLanguage, chooseLanguage, strings } from '../i18n/strings.ts';
 import { DeleteAccount } from './delete-account.tsx';
 import { TwoFactorPage } from './two-factor.tsx';
 import { DataExport } from './data-export.tsx';
@@ -27,6 +27,7 @@ import { Password } from './password.tsx';
 import { Sessions } from './sessions.tsx';
 import { SignOut } from './sign-out.tsx';
 import { chooseTheme, readTheme, THEMES } from './theme.ts';
+import { LANGUAGES } from '@parley/react/internal/i18n/languages.ts';
 
 export interface SettingsProps {
   readonly auth: Auth;
@@ -214,9 +215,9 @@ function Language(): ReactNode {
         onChange={(e) => chooseLanguage(e.target.value === '' ? undefined : e.target.value)}
       >
         <option value="">{strings.browserLanguage}</option>
-        {Object.entries(LANGUAGES).map(([id, { name }]) => (
+        {Object.entries(LANGUAGES).map(([id, { name, isMachineTranslated }]) => (
           <option key={id} value={id} lang={id}>
-            {name}
+            {isMachineTranslated ? strings.machineTranslated(name) : name}
           </option>
         ))}
       </select>

@@ -5,7 +5,7 @@ import { type ReactNode, use, useLayoutEffect, useMemo, useRef, useState } from 
 import { useWorkspace } from '../account/workspace.ts';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { lazyWebScreen } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
 import { openPage, usePageRoute } from '../chat/route.ts';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
@@ -28,9 +28,7 @@ import { useSavedSections } from './use-saved-sections.ts';
 
 export { Pages } from '../pages/pages.tsx';
 
-const WorkspaceMenu = lazyWebScreen(
-  async () => (await import('./workspace-menu.tsx')).WorkspaceMenu,
-);
+const WorkspaceMenu = lazyScreen(async () => (await import('./workspace-menu.tsx')).WorkspaceMenu);
 
 export function ListPane(props: ListPaneProps): ReactNode {
   const { selected, listed } = props;

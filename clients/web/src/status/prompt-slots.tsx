@@ -2,11 +2,8 @@
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
-import { loadRareStrings } from '../i18n/strings.ts';
 
-const useCards = lazyModule(
-  async () => (await Promise.all([import('./first-run-card.tsx'), loadRareStrings()]))[0],
-);
+const useCards = lazyModule(() => import('./first-run-card.tsx'));
 
 export function ListPrompt(): ReactNode {
   const cards = useCards(useConnection().phase === 'live');

@@ -2,7 +2,6 @@
 import { useConnection } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import { loadRareStrings } from '../i18n/strings.ts';
 import type { LoadedComponents, UserDataSync } from './user-data-sync.tsx';
 import { ValueStore } from '@parley/react/internal/ui/value-store.ts';
 
@@ -19,11 +18,7 @@ export function UserDataLoader(): ReactNode {
   const isLive = useConnection().phase === 'live';
   // A failed load is retried when the connection changes.
   useEffect(() => {
-    const load = (): void =>
-      void Promise.all([import('./user-data-sync.tsx'), loadRareStrings()]).then(
-        ([result]) => setModule(result),
-        () => undefined,
-      );
+    const load = (): void => void import('./user-data-sync.tsx').then(setModule, () => undefined);
     const timer = setTimeout(load, document.querySelector('.folder-bar') ? 0 : LOAD_AFTER_MS);
     return () => clearTimeout(timer);
   }, [isLive]);

@@ -1,11 +1,13 @@
 /** Registers the service worker where browsers allow it, which is over TLS and on localhost. */
+import { loadedLanguages } from '../i18n/load-catalog.ts';
 import { toWorkerUrl } from './policy.ts';
 
 export function startServiceWorker(): void {
   if (!('serviceWorker' in navigator)) return;
+  const url = `/service-worker.js?languages=${[...loadedLanguages].join()}`;
   const start = (): void => {
     // Failure is harmless: only offline startup depends on the service worker.
-    navigator.serviceWorker.register(toWorkerUrl('/service-worker.js')).catch(() => undefined);
+    navigator.serviceWorker.register(toWorkerUrl(url)).catch(() => undefined);
   };
   // The service worker's downloads must not delay the first paint.
   if (document.readyState === 'complete') start();

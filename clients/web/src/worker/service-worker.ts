@@ -42,7 +42,6 @@ interface WorkerScope {
     openWindow(url: string): Promise<unknown>;
   };
   readonly navigator: {
-    readonly language: string;
     setAppBadge?(count: number): Promise<void>;
   };
   readonly registration: {
@@ -61,6 +60,9 @@ interface WorkerScope {
   addEventListener(name: 'fetch', fn: (e: FetchEvent) => void): void;
   addEventListener(name: 'notificationclick', fn: (e: NotificationEvent) => void): void;
 }
+
+/** The build copies these strings from the catalogs, which are too large to load for every notification. */
+declare const WORKER_STRINGS: Record<string, Record<string, string>>;
 
 const worker = globalThis as unknown as WorkerScope;
 const FILES: readonly string[] = ['__FILES__'];
@@ -120,8 +122,8 @@ async function handlePush(payload: PushPayload): Promise<void> {
   await worker.registration.showNotification(name ?? 'Parley', {
     body:
       kind === 'call'
-        ? getIncomingCallText()
-        : (body ?? (title === undefined ? getNewMessageText() : '')),
+        ? getText('pushedCall')
+        : (body ?? (title === undefined ? getText('pushedMessage') : '')),
     tag,
     icon: (await readState<string>('/icon')) ?? '/icon-192.png',
     data: payload.thread === 1 ? `${conversationId}/${payload.sequence}` : (conversationId ?? ''),
@@ -158,13 +160,13 @@ async function readState<T>(path: string): Promise<T | undefined> {
   }
 }
 
-/** Hard-coded because the client's string tables are too large to load in a worker that starts up for every notification. */
-function getNewMessageText(): string {
-  return worker.navigator.language.startsWith('de') ? 'Neue Nachricht' : 'New message';
+/** The page names its language in the worker's URL, followed by English if it needs the fallback. */
+function getLanguages(): string[] {
+  return (new URLSearchParams(location.search).get('languages') ?? 'en').split(',');
 }
 
-function getIncomingCallText(): string {
-  return worker.navigator.language.startsWith('de') ? 'Eingehender Anruf' : 'Incoming call';
+function getText(key: 'pushedMessage' | 'pushedCall'): string {
+  return [...getLanguages(), 'en'].map((id) => WORKER_STRINGS[id]?.[key]).find(Boolean) ?? '';
 }
 
 /** Stores content from the system's share sheet on this device until the user chooses a conversation. */
@@ -184,7 +186,11 @@ async function precacheFiles(): Promise<void> {
   const cache = await caches.open(CACHE);
   // Files with a hash in their name never change, so only the page needs to be fetched again.
   const held = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
-  await cache.addAll(FILES.filter((path) => path === '/' || !held.has(path)));
+  const needed = FILES.filter((path) => {
+    const language = /\/language-(.+)-.{8}\.js$/.exec(path)?.[1];
+    return language === undefined || getLanguages().includes(language);
+  });
+  await cache.addAll(needed.filter((path) => path === '/' || !held.has(path)));
 }
 
 /** Runs after all pages from earlier versions have been closed. */

@@ -1,0 +1,93 @@
+// Copied from core/i18n/catalog.ts by `npm run generate`; do not edit.
+/** Turns a catalog of ICU messages into strings and functions. docs/contribute/translating.md describes the format. */
+import { IntlMessageFormat } from 'intl-messageformat';
+import { getDirection } from './languages.ts';
+
+interface Grammar {
+  readonly you?: string;
+  readonly grammar?: Partial<Record<'comma' | 'and' | 'youObject' | 'youIndirect', string>>;
+}
+
+/** Right-to-left scripts and directional controls. */
+const RIGHT_TO_LEFT =
+  /[\u0590-\u08ff\u200f\u202a-\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc]|[\ud802\ud803\ud83a\ud83b]/;
+
+/** Splits a key such as `added(by, who: list)` into its name and its parameters. */
+export function parseKey(key: string): [string, ...[name: string, type: string][]] {
+  const [name = '', list] = key.split(/[()]/);
+  const parameters = (list?.split(', ') ?? []).map((text): [string, string] => {
+    const [parameter = '', type = 'text'] = text.split(': ');
+    return [parameter, type];
+  });
+  return [name, ...parameters];
+}
+
+/** A message is parsed at its first use. Empty messages, which translation tools can write, count as missing. */
+export function compileCatalog(language: string, catalog: object): object {
+  const compile = (key: string, value: unknown): [string, unknown] => {
+    if (!value) return [parseKey(key)[0], undefined];
+    if (Array.isArray(value)) return [key, value.map((item) => compile('', item)[1])];
+    if (typeof value !== 'string')
+      return [key, Object.fromEntries(Object.entries(value).map((entry) => compile(...entry)))];
+    if (!key.includes('(') && !value.includes("'")) return [key, value];
+    const [name, ...parameters] = parseKey(key);
+    let message: IntlMessageFormat | undefined;
+    const format = (...args: unknown[]): unknown => {
+      message ??= new IntlMessageFormat(value, language, undefined, { ignoreTag: true });
+      const values = parameters.flatMap(([parameter, type], i) =>
+        Object.entries(deriveValues(args[i], type, language, catalog)).map(
+          ([suffix, derived]) => [parameter + suffix, derived] as const,
+        ),
+      );
+      return message.format(Object.fromEntries(values));
+    };
+    return [name, parameters.length > 0 ? format : format()];
+  };
+  return compile('', catalog)[1] as object;
+}
+
+/** Returns the placeholders of one parameter, by the suffix of their names. */
+export function deriveValues(
+  value: unknown,
+  type: string,
+  language: string,
+  { you, grammar = {} }: Grammar,
+): Record<string, unknown> {
+  if (type === 'number' || type === 'boolean' || type === 'code') return { '': value };
+  const items = (type === 'list' ? value : [value ?? '']) as readonly string[];
+  const join = (pronoun = you): string => {
+    const names = items.map((item) => (item === you ? pronoun || item : isolate(item, language)));
+    const last = names.pop() ?? '';
+    return names.length > 0
+      ? names.join(grammar.comma || ', ') + (grammar.and || ', ') + last
+      : last;
+  };
+  const text = join();
+  return {
+    '': text,
+    _is: text === '' ? 'empty' : text === you ? 'you' : 'other',
+    ...(type === 'list' && {
+      _count: items.length,
+      _object: join(grammar.youObject),
+      _indirect: join(grammar.youIndirect),
+    }),
+  };
+}
+
+/** Keeps a name from reordering the sentence around it. */
+export function isolate(text: string, language: string): string {
+  const canReorder = getDirection(language) === 'rtl' || RIGHT_TO_LEFT.test(text);
+  return canReorder && text !== '' ? `\u2068${text}\u2069` : text;
+}
+
+/** Fills the gaps of `override` from `base`. */
+export function mergeStrings(base: unknown, override: unknown): unknown {
+  if (!isGroup(base) || !isGroup(override)) return override ?? base;
+  const merged = Object.assign(Array.isArray(base) ? [] : {}, base);
+  for (const [key, value] of Object.entries(override)) merged[key] = mergeStrings(base[key], value);
+  return merged;
+}
+
+function isGroup(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
+}

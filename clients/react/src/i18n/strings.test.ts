@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, describe, it } from 'mocha';
+import { compileCatalog } from './catalog.ts';
+import { ENGLISH } from './english.ts';
+import { matchLanguage } from './languages.ts';
+import { setLanguage, strings, type Translation } from './strings.ts';
+
+function select(language: string, overrides?: Translation): void {
+  const text = readFileSync(new URL(`messages/${language}.json`, import.meta.url), 'utf8');
+  setLanguage(
+    language,
+    undefined,
+    ENGLISH,
+    compileCatalog(language, JSON.parse(text) as object),
+    overrides,
+  );
+}
+
+describe('strings', () => {
+  after(() => select('en'));
+
+  it('use the reader’s first supported language, or English', () => {
+    assert.equal(matchLanguage('fr-FR', 'de-AT', 'en-GB'), 'de');
+    assert.equal(matchLanguage(' JA_jp'), 'ja');
+    assert.equal(matchLanguage('fr', 'arn', 'constructor', ''), 'en');
+  });
+
+  it('address the reader with correct grammar in German', () => {
+    select('de');
+    assert.equal(strings.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
+    assert.equal(strings.added('du', ['Bo']), 'du hast Bo hinzugefügt');
+    assert.equal(strings.left(['du']), 'du bist ausgetreten');
+  });
+
+  it('isolate a name that could reorder its sentence, and keep it as text', () => {
+    select('en');
+    assert.equal(strings.joined(['ليلى', "{x} '#"]), "\u2068ليلى\u2069 and {x} '# joined");
+    select('ar');
+    assert.ok(strings.replyTo('Bo').endsWith('\u2068Bo\u2069'));
+  });
+
+  it('fall back to English with English plurals', () => {
+    setLanguage('ja', undefined, ENGLISH, compileCatalog('ja', { 'people(count: number)': '' }));
+    assert.equal(strings.people(1), '1 person');
+  });
+
+  it('take overrides literally, and pass functions their original arguments', () => {
+    select('ar', {
+      send: "'{Go}",
+      draft: '',
+      roles: { owner: 'boss' },
+      added: (...args) => JSON.stringify(args),
+    });
+    assert.deepEqual(
+      [strings.send, strings.draft, strings.roles.owner, strings.roles.guest],
+      ["'{Go}", '', 'boss', 'ضيف'],
+    );
+    assert.equal(strings.added('Ana', ['Bo']), '["Ana",["Bo"]]');
+  });
+});

@@ -1,0 +1,28 @@
+/** The languages of every client, email and push. docs/contribute/translating.md explains how to add one. */
+
+interface Language {
+  /** The language's native name, so that its speakers can find it. */
+  readonly name: string;
+  readonly direction?: 'rtl';
+  readonly isMachineTranslated?: true;
+}
+
+export const LANGUAGES: Readonly<Record<string, Language>> = {
+  en: { name: 'English' },
+  de: { name: 'Deutsch' },
+  es: { name: 'Español', isMachineTranslated: true },
+  ja: { name: '日本語', isMachineTranslated: true },
+  ar: { name: 'العربية', direction: 'rtl', isMachineTranslated: true },
+};
+
+/** Returns the first supported language among tags such as `de-AT` or `de_DE`, or English. */
+export function matchLanguage(...preferred: readonly string[]): string {
+  const supported = Object.keys(LANGUAGES).sort((a, b) => b.length - a.length);
+  const match = (tag: string): string[] =>
+    supported.filter((id) => new RegExp(`^\\s*${id}\\b`, 'i').test(tag.replace(/_/g, '-')));
+  return preferred.flatMap(match)[0] ?? 'en';
+}
+
+export function getDirection(language: string): 'ltr' | 'rtl' {
+  return LANGUAGES[language]?.direction ?? 'ltr';
+}

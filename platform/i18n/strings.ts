@@ -1,0 +1,20 @@
+/** The text that the server writes for users, in each language. */
+import { compileCatalog, mergeStrings } from '../../core/i18n/catalog.ts';
+import { matchLanguage } from '../../core/i18n/languages.ts';
+import { MESSAGES, type Messages } from './messages.gen.ts';
+
+export type ServerStrings = Messages & { readonly language: string };
+
+const compiled = new Map<string, ServerStrings>();
+
+/** `tag` is a browser language tag, such as `de-AT`. Unsupported languages and missing messages use English. */
+export function getStrings(tag = ''): ServerStrings {
+  const language = compiled.has(tag) ? tag : tag === '' ? 'en' : matchLanguage(tag);
+  let strings = compiled.get(language);
+  if (strings === undefined) {
+    const [english, own] = ['en', language].map((id) => compileCatalog(id, MESSAGES[id] ?? {}));
+    strings = { ...(mergeStrings(english, own) as Messages), language };
+    compiled.set(language, strings);
+  }
+  return strings;
+}

@@ -1,0 +1,103 @@
+/** Checks the syntax, placeholders and plural forms of messages. */
+import { IntlMessageFormat } from 'intl-messageformat';
+import { deriveValues, parseKey } from '../../core/i18n/catalog.ts';
+import { LANGUAGES } from '../../core/i18n/languages.ts';
+import { listMessages } from './catalogs.ts';
+
+type Elements = ReturnType<IntlMessageFormat['getAst']>;
+
+/** FormatJS's element types. */
+const LITERAL = 0;
+const ARGUMENT = 1;
+/** Forms that only larger numbers or fractions select, such as Spanish `many`, are optional. */
+const COUNTS = Array.from({ length: 200 }, (_, count) => count);
+
+/** Returns the problems of one language's messages. A missing message is not a problem, because English replaces it. */
+export function checkMessages(language: string, messages: object, english: object): string[] {
+  if (!(language in LANGUAGES)) return ['add this language to core/i18n/languages.ts'];
+  const sources = new Map(listMessages(english));
+  return listMessages(messages).flatMap(([key, message]) => {
+    const source = sources.get(key);
+    if (source === undefined) return `${key}: en.json has no such key`;
+    try {
+      const problems = checkMessage(language, key, parse(message), parse(source));
+      return [...new Set(problems)].map((problem) => `${key}: ${problem}`);
+    } catch (error) {
+      return `${key}: invalid ICU syntax (${String(error)})`;
+    }
+  });
+}
+
+function* checkMessage(
+  language: string,
+  key: string,
+  elements: Elements,
+  source: Elements,
+): Generator<string> {
+  const [, ...parameters] = parseKey(key);
+  const types = new Map(
+    parameters.flatMap(([name, type]) =>
+      Object.keys(deriveValues([], type, 'en', {})).map(
+        (suffix) => [name + suffix, suffix || type] as const,
+      ),
+    ),
+  );
+  for (const element of elements) {
+    if (!('value' in element)) continue;
+    const type = types.get(element.value);
+    const isNumber = type === 'number' || type === '_count';
+    if (type === undefined) yield `{${element.value}} is not a parameter`;
+    else if (('pluralType' in element || 'style' in element) && !isNumber)
+      yield `{${element.value}} is not a number`;
+    else if ('pluralType' in element) {
+      const isCounted = source.some(
+        (other) => 'pluralType' in other && other.value === element.value && 'one' in other.options,
+      );
+      yield* checkPlural(language, Object.keys(element.options), isCounted && type === 'number');
+    } else if ('options' in element && type !== 'code') {
+      const choices = { boolean: ['true', 'false'], _is: ['empty', 'you'] }[type] ?? [];
+      for (const choice of Object.keys(element.options))
+        if (choice !== 'other' && !choices.includes(choice))
+          yield `{${element.value}} is never "${choice}"`;
+    }
+  }
+  for (const [name] of parameters)
+    if (shows(source, name) && !shows(elements, name)) yield `{${name}} is missing`;
+}
+
+/** A plural needs all forms only if it counts a noun in English. Others only single out a value, such as 0. */
+function* checkPlural(language: string, forms: string[], needsAll: boolean): Generator<string> {
+  const rules = new Intl.PluralRules(language);
+  const known: string[] = rules.resolvedOptions().pluralCategories;
+  for (const form of forms)
+    if (!form.startsWith('=') && !known.includes(form))
+      yield `this language has no plural form "${form}"`;
+  for (const count of needsAll ? COUNTS : [])
+    if (!forms.includes(`=${count}`) && !forms.includes(rules.select(count)))
+      yield `the plural form "${rules.select(count)}" is missing`;
+}
+
+function shows(elements: Elements, name: string): boolean {
+  return elements.some((element) => {
+    if (!('value' in element) || element.value.replace(/_(object|indirect)$/, '') !== name)
+      return false;
+    if (!('pluralType' in element)) return Number(element.type) === ARGUMENT || 'style' in element;
+    // Only `#` has no value.
+    return Object.values(element.options).some(({ value }) =>
+      value.some((part) => !('value' in part)),
+    );
+  });
+}
+
+/** Returns the placeholders of a message, including nested ones. */
+function parse(message: string): Elements {
+  const flatten = (elements: Elements): Elements =>
+    elements.flatMap((element) => [
+      ...(Number(element.type) === LITERAL ? [] : [element]),
+      ...('options' in element
+        ? Object.values(element.options).flatMap(({ value }) => flatten(value))
+        : []),
+    ]);
+  if (!/[{}]/.test(message)) return [];
+  return flatten(new IntlMessageFormat(message, 'en', undefined, { ignoreTag: true }).getAst());
+}
