@@ -59,9 +59,9 @@ const ONLY = splitWords({
   'clients/react': 'clients/sdk',
   'clients/web': 'clients/sdk clients/react',
   'clients/mobile': '',
-  // The node-share benchmark acts as the other nodes of a cluster, and push-rows uses the mock push service.
+  // The node-share benchmark acts as the other nodes of a cluster, and the push benchmarks use providers and mocks.
   bench:
-    'core proto api/codecs api/conversations api/store-client platform/system platform/config services/push cluster cli/capacity',
+    'core proto api/codecs api/conversations api/store-client platform/system platform/config platform/outbound services/push cluster cli/capacity',
   conformance: 'proto',
   examples: '',
   // The generators read tables that these modules define.
@@ -135,6 +135,8 @@ const TYPES_FOR_PURE = /^(proto\/|api\/codecs\/server-headers\.ts$)/;
 const MAY_READ_ENVIRONMENT = [
   /^(server|cli|tools|bench|clients|examples|platform\/config)\//,
   /^admin\/(operator-name|health\/node-probes)\.ts$/,
+  // NODE_USE_ENV_PROXY is a setting of Node, not of Parley.
+  /^platform\/outbound\/proxy-pools\.ts$/,
   // These files pass a filtered environment on to child processes.
   /^platform\/(system\/(launcher-client|isolated-process)|postgres\/postgres-cluster)\.ts$/,
 ];

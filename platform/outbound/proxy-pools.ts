@@ -1,15 +1,22 @@
 /** Creates undici connection pools that use the outbound proxy. Import it on demand, because undici is large. */
+import { once } from 'node:events';
 import { createRequire } from 'node:module';
+import type { Socket } from 'node:net';
 import type * as Undici from 'undici';
-import { findProxy, openTunnel } from './proxy.ts';
+import { findProxy, getOutboundProxy, openTunnel } from './proxy.ts';
+import { openConnection, type AddressRules } from './public-address.ts';
 import { getPort, stripBrackets } from './proxy-settings.ts';
 
 type PoolOptions = Omit<Undici.Pool.Options, 'connect'> & {
   readonly connect: Undici.buildConnector.BuildOptions;
 };
 
+type GuardedPoolOptions = PoolOptions & {
+  readonly connect: { readonly timeout: number; readonly keepAliveInitialDelay: number };
+};
+
 const NODE_DISPATCHER = Symbol.for('undici.globalDispatcher.1');
-const { Agent, buildConnector, Dispatcher1Wrapper, Pool } = loadUndici();
+const { Agent, buildConnector, Dispatcher1Wrapper, EnvHttpProxyAgent, Pool } = loadUndici();
 
 /** On Node 22, loading undici replaces the dispatcher of Node's `fetch`, which would undo NODE_USE_ENV_PROXY. */
 function loadUndici(): typeof Undici {
@@ -26,6 +33,51 @@ export function createPool(origin: string, options: PoolOptions): Undici.Pool {
     return new Pool(origin, options);
   const { connect, allowH2 = true } = options;
   return new Pool(origin, { ...options, connect: createConnector({ ...connect, allowH2 }) });
+}
+
+/** Creates an HTTP/1.1 pool for a user-supplied origin. Every new connection is checked against the rules. */
+export function createGuardedPool(
+  origin: string,
+  options: GuardedPoolOptions,
+  rules: AddressRules,
+): Undici.Pool {
+  const url = new URL(origin);
+  const isTls = url.protocol === 'https:';
+  const { timeout, keepAliveInitialDelay } = options.connect;
+  const open = async (): Promise<Socket> => {
+    const socket = (await openConnection(
+      stripBrackets(url.hostname),
+      getPort(url),
+      isTls,
+      rules,
+    )) as Socket;
+    try {
+      if (isTls || socket.connecting)
+        await once(socket, isTls ? 'secureConnect' : 'connect', {
+          signal: AbortSignal.timeout(timeout),
+        });
+      return socket.setNoDelay().setKeepAlive(true, keepAliveInitialDelay);
+    } catch (thrown) {
+      socket.destroy();
+      throw thrown;
+    }
+  };
+  return new Pool(origin, {
+    ...options,
+    connect: (_, done) =>
+      void open().then(
+        (socket) => done(null, socket),
+        (error: Error) => done(error, null),
+      ),
+  });
+}
+
+/** Returns undefined unless Node's `fetch` would follow HTTPS_PROXY and Parley has no proxy of its own. */
+export function createEnvProxyPool(options: PoolOptions): Undici.Dispatcher | undefined {
+  const { NODE_USE_ENV_PROXY: setting, NODE_OPTIONS: flags = '' } = process.env;
+  const isOn =
+    setting === '1' || [...process.execArgv, ...flags.split(' ')].includes('--use-env-proxy');
+  return isOn && getOutboundProxy() === undefined ? new EnvHttpProxyAgent(options) : undefined;
 }
 
 /** The wrapper is for Node's `fetch`, which is built on an older undici. */

@@ -151,7 +151,7 @@ export function getRedirectUrl({ status, headers, url }: PublicResponse): string
   return URL.canParse(location, url) ? new URL(location, url).href : undefined;
 }
 
-function toFetchError(thrown: unknown): ParleyError {
+export function toFetchError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
   if (thrown instanceof ProxyError)
     return new ParleyError('BACKEND_UNAVAILABLE', thrown.message, {}, { cause: thrown });

@@ -132,7 +132,7 @@ describe('HTTP clients with an outbound proxy', () => {
       });
     });
 
-  it('APNs uses HTTP/2 and its client certificate inside one lasting tunnel', async () => {
+  it('APNs uses HTTP/2 and its client certificate inside one lasting tunnel, and replaces a stale one', async () => {
     const topic = 'org.example.chat';
     const keys = { publicKey: '', keyId: '', teamId: '' };
     const service = new FakeApns({ certificate: toCertificate(pem), key: pem, topic, ...keys });
@@ -151,6 +151,10 @@ describe('HTTP clients with an outbound proxy', () => {
       await deliberatePause(4_500, 'longer than the default idle timeout of undici');
       assert.equal((await apns.send(target, TEST_MESSAGE)).is, 'taken');
       assert.equal(service.connections, 1);
+      service.disconnects = 1;
+      assert.deepEqual(await apns.send(target, TEST_MESSAGE), { is: 'taken', text: '200' });
+      assert.deepEqual([service.connections, service.taken.length], [2, 3]);
+      assert.deepEqual(proxy.takeRoutes(service.url), ['proxy']);
     } finally {
       await apns.stop();
       await service.stop();

@@ -4,9 +4,8 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { ApnsClient, ApnsError, Notification, Priority, PushType } from 'apns2';
-import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
-import { createPool } from '../../../platform/outbound/proxy-pools.ts';
-import { classifyError } from '../../../platform/outbound/http-outcome.ts';
+import { PooledHttp } from '../../../platform/outbound/pooled-http.ts';
+import { classifyError, describeError } from '../../../platform/outbound/http-outcome.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { withDefaultText } from './default-text.ts';
 
@@ -21,11 +20,12 @@ export interface ApnsKeys {
     | { readonly certificate: string };
 }
 
-const DEADLINE_MS = 10_000;
-/** Apple treats frequent reconnects as an attack, and undici would close a connection after 4 idle seconds. */
-const IDLE_MS = 24 * 3_600_000;
-const CONNECTIONS = 4;
-const STREAMS = 100;
+interface LibraryRequest {
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
 /** The device token is no longer valid (Apple, "Handling notification responses from APNs"). */
 const GONE: ReadonlySet<string> = new Set(['Unregistered', 'ExpiredToken']);
 /**
@@ -57,12 +57,7 @@ export class Apns implements Provider {
     } catch (thrown) {
       if (thrown instanceof ApnsError)
         return this.#toResult(thrown, this.#accepted.has(application));
-      const name = thrown instanceof Error ? thrown.name : 'failed';
-      return {
-        is: 'later',
-        failure: classifyError(thrown),
-        text: diagnoseNetworkError(thrown)?.cause ?? name,
-      };
+      return { is: 'later', failure: classifyError(thrown), text: describeError(thrown) };
     }
   }
 
@@ -98,20 +93,23 @@ class PooledClient extends ApnsClient {
       // The library always signs a token. Apple ignores the token when a certificate is used.
       signingKey: signs ? proof.key : generateDummyKey(),
       defaultTopic: topic,
+      // Our pool sends its own pings.
+      keepAlive: false,
     });
     void this.client.destroy();
-    const pool = createPool(url, {
-      connections: CONNECTIONS,
-      // Apple allows only one stream on a new connection. The pool retries the streams that Apple refuses.
-      h2Options: { maxConcurrentStreams: STREAMS },
-      keepAliveTimeout: IDLE_MS,
-      headersTimeout: DEADLINE_MS,
-      bodyTimeout: DEADLINE_MS,
-      connect: {
-        timeout: DEADLINE_MS,
-        ...(signs ? {} : { cert: proof.certificate, key: proof.certificate }),
-      },
+    const { origin } = new URL(url);
+    const http = new PooledHttp({
+      usesHttp2: true,
+      ...(signs ? {} : { certificate: proof.certificate }),
     });
+    const pool = {
+      request: async ({ path, headers, body }: LibraryRequest) => {
+        const response = await http.post(origin + path, headers, body);
+        const json = async (): Promise<unknown> => JSON.parse(response.body);
+        return { statusCode: response.status, body: { json } };
+      },
+      destroy: () => http.stop(),
+    };
     Object.defineProperty(this, 'client', { value: pool });
   }
 }

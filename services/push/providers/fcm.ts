@@ -5,13 +5,12 @@
  */
 import { importPKCS8, SignJWT } from 'jose';
 import type { Clock } from '../../../core/clock.ts';
-import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { withDefaultText } from './default-text.ts';
-import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
-import { classifyError } from '../../../platform/outbound/http-outcome.ts';
+import { PooledHttp, type PooledResponse } from '../../../platform/outbound/pooled-http.ts';
+import { classifyError, describeError } from '../../../platform/outbound/http-outcome.ts';
 
 /** The fields needed from a service account key file. */
 export interface FcmAccount {
@@ -35,7 +34,6 @@ interface AccessToken {
 }
 
 const SCOPE = 'https://www.googleapis.com/auth/firebase.messaging';
-const DEADLINE_MS = 10_000;
 const HOUR_S = 3600;
 /** Tokens are renewed this long before they expire. */
 const EARLY_MS = 60_000;
@@ -48,7 +46,7 @@ export class Fcm implements Provider {
   #token: Promise<AccessToken> | undefined;
   /** The applications with an accepted token, which shows that these credentials belong to their app. */
   readonly #accepted = new Set<PushTarget['application']>();
-  readonly #stopping = new AbortController();
+  readonly #http = new PooledHttp({ followsEnvProxy: true });
 
   constructor(options: FcmOptions) {
     this.#options = options;
@@ -62,21 +60,16 @@ export class Fcm implements Provider {
     const { url, account } = this.#options;
     try {
       const access = await this.#getAccessToken();
-      const response = await outboundFetch(
+      const response = await this.#http.post(
         `${url}/v1/projects/${account.project_id}/messages:send`,
-        {
-          method: 'POST',
-          headers: { authorization: `Bearer ${access}`, 'content-type': 'application/json' },
-          body: JSON.stringify({
-            message: { token, ...toFcmMessage(withDefaultText(message, application)) },
-          }),
-          signal: this.#createSignal(),
-        },
+        { authorization: `Bearer ${access}`, 'content-type': 'application/json' },
+        JSON.stringify({
+          message: { token, ...toFcmMessage(withDefaultText(message, application)) },
+        }),
       );
-      const answer = await response.text();
       if (response.status === 401) this.#token = undefined;
-      if (response.ok) this.#accepted.add(application);
-      return this.#toResult(response, answer, this.#accepted.has(application));
+      if (response.status === 200) this.#accepted.add(application);
+      return this.#toResult(response, this.#accepted.has(application));
     } catch (thrown) {
       this.#token = undefined;
       const text = thrown instanceof AccessTokenError ? thrown.message : describeError(thrown);
@@ -85,14 +78,13 @@ export class Fcm implements Provider {
   }
 
   stop(): Promise<void> {
-    this.#stopping.abort();
-    return Promise.resolve();
+    return this.#http.stop();
   }
 
   /** Converts the response to a result, based on Google's documentation for the FCM `ErrorCode`. */
-  #toResult({ status, headers }: Response, answer: string, hasAccepted: boolean): PushResult {
+  #toResult({ status, headers, body }: PooledResponse, hasAccepted: boolean): PushResult {
     if (status === 200) return { is: 'taken', text: '200' };
-    const { code, isAboutToken } = parseError(answer);
+    const { code, isAboutToken } = parseError(body);
     const text = `${status} ${code}`;
     if (code === 'UNREGISTERED') return { is: 'gone', text };
     // These errors can also mean that this server is configured with another project's account.
@@ -105,7 +97,7 @@ export class Fcm implements Provider {
         is: 'later',
         failure: mayBeDevice ? 'unclear' : 'outage',
         text,
-        retryAfterMs: parseRetryAfter(headers.get('retry-after') ?? ''),
+        retryAfterMs: parseRetryAfter(headers['retry-after'] ?? ''),
       };
     return { is: 'refused', text };
   }
@@ -133,24 +125,18 @@ export class Fcm implements Provider {
       .setIssuedAt(Math.floor(nowMs / 1000))
       .setExpirationTime(Math.floor(nowMs / 1000) + HOUR_S)
       .sign(await importPKCS8(private_key, 'RS256'));
-    const response = await outboundFetch(token_uri, {
-      method: 'POST',
-      body: new URLSearchParams({
-        grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
-        assertion,
-      }),
-      signal: this.#createSignal(),
-    });
-    if (!response.ok) throw new AccessTokenError(`no access token: ${response.status}`);
-    const { access_token: text, expires_in: seconds } = (await response.json()) as {
+    const form = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
+    const response = await this.#http.post(
+      token_uri,
+      { 'content-type': 'application/x-www-form-urlencoded' },
+      String(new URLSearchParams(form)),
+    );
+    if (response.status !== 200) throw new AccessTokenError(`no access token: ${response.status}`);
+    const { access_token: text, expires_in: seconds } = JSON.parse(response.body) as {
       access_token: string;
       expires_in: number;
     };
     return { text, untilMs: nowMs + seconds * 1000 };
-  }
-
-  #createSignal(): AbortSignal {
-    return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DEADLINE_MS)]);
   }
 }
 
@@ -215,10 +201,6 @@ function parseError(answer: string): { readonly code: string; readonly isAboutTo
   } catch {
     return { code: 'UNREADABLE', isAboutToken: false };
   }
-}
-
-function describeError(thrown: unknown): string {
-  return diagnoseNetworkError(thrown)?.cause ?? (thrown instanceof Error ? thrown.name : 'failed');
 }
 
 /** Parses a key file in the format that Google issues. */

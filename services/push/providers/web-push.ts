@@ -7,11 +7,8 @@ import { generateRequestDetails, getVapidHeaders } from 'web-push';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import type { AddressRules } from '../../../platform/outbound/public-address.ts';
-import {
-  PublicFetch,
-  parseRetryAfter,
-  type PublicResponse,
-} from '../../../platform/outbound/public-fetch.ts';
+import { PooledHttp, type PooledResponse } from '../../../platform/outbound/pooled-http.ts';
+import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';
 import { classifyError } from '../../../platform/outbound/http-outcome.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { encodePayload } from './payload.ts';
@@ -34,9 +31,6 @@ interface Subscription {
   readonly keys: { readonly p256dh: string; readonly auth: string };
 }
 
-const DEADLINE_MS = 10_000;
-/** Large enough to read the reason from an error response. */
-const ANSWER_BYTES_MAX = 4096;
 /** The signature lifetime, which must not exceed one day (RFC 8292 §2). */
 const SIGNED_MS = 12 * 3600 * 1000;
 const SIGNED_MAX = 1_000;
@@ -56,13 +50,13 @@ export function defaultContact(publicUrl: string): string {
 
 export class WebPush implements Provider {
   readonly #options: WebPushOptions;
-  readonly #publicFetch: PublicFetch;
+  readonly #http: PooledHttp;
   /** Keyed by origin. A signature can be reused for many requests. */
   readonly #authHeaders = new Map<string, { readonly header: string; readonly untilMs: number }>();
 
   constructor(options: WebPushOptions) {
     this.#options = options;
-    this.#publicFetch = new PublicFetch(options.rules);
+    this.#http = new PooledHttp({ rules: options.rules });
   }
 
   getFailureDomain({ token }: PushTarget): string {
@@ -95,13 +89,7 @@ export class WebPush implements Provider {
           ...(ttl === 0 ? { 'X-WNS-Cache-Policy': 'no-cache' } : {}),
         },
       });
-      return toResult(
-        await this.#publicFetch.fetch({
-          ...{ url: endpoint, method: 'POST', headers: stringifyHeaders(headers) },
-          ...(body === null ? {} : { body }),
-          ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
-        }),
-      );
+      return toResult(await this.#http.post(endpoint, stringifyHeaders(headers), body ?? ''));
     } catch (thrown) {
       const { reason, message: text } = toParleyError(thrown);
       return reason === 'BAD_FIELD'
@@ -111,8 +99,7 @@ export class WebPush implements Provider {
   }
 
   stop(): Promise<void> {
-    this.#publicFetch.stop();
-    return Promise.resolve();
+    return this.#http.stop();
   }
 
   #getAuthHeader(origin: string): string {
@@ -136,7 +123,7 @@ export class WebPush implements Provider {
 }
 
 /** Interprets a push service response: RFC 8030 §5 and §7.3, RFC 8292 §4.2. */
-function toResult(answer: PublicResponse): PushResult {
+function toResult(answer: PooledResponse): PushResult {
   const { status, headers } = answer;
   if (status >= 200 && status < 300) return { is: 'taken', text: String(status) };
   const text = `${status} ${readReason(answer)}`.trim();
@@ -154,10 +141,12 @@ function toResult(answer: PublicResponse): PushResult {
 }
 
 /** Apple puts the reason in the body, and Microsoft puts it in a header. The host is user-supplied, so only short plain text is kept. */
-function readReason({ headers, body }: PublicResponse): string {
+function readReason({ headers, body }: PooledResponse): string {
   const reason =
-    /^\{\s*"reason":\s*"([A-Za-z]+)"/.exec(String(body))?.[1] ??
-    String(headers['x-wns-error-description'] ?? headers['x-wns-status'] ?? '');
+    /^\{\s*"reason":\s*"([A-Za-z]+)"/.exec(body)?.[1] ??
+    headers['x-wns-error-description'] ??
+    headers['x-wns-status'] ??
+    '';
   return /^[\w .-]{1,80}$/.test(reason) ? reason : '';
 }
 

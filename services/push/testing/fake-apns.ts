@@ -44,6 +44,9 @@ export class FakeApns {
   url = '';
   /** The number of connections so far. */
   connections = 0;
+  /** The number of upcoming requests that are answered by closing all connections. */
+  disconnects = 0;
+  readonly #sockets = new Set<TLSSocket>();
   /** Successful responses are delayed until this promise resolves. */
   answersAfter: Promise<void> = Promise.resolve();
 
@@ -63,6 +66,7 @@ export class FakeApns {
       (request, response) => void this.#answered(request, response),
     );
     this.#server.on('session', () => this.connections++);
+    this.#server.on('secureConnection', (socket) => this.#sockets.add(socket));
   }
 
   async start(): Promise<void> {
@@ -75,6 +79,11 @@ export class FakeApns {
 
   async #answered(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
     const body = await readBody(request);
+    if (this.disconnects > 0) {
+      this.disconnects--;
+      for (const socket of this.#sockets) socket.destroy();
+      return;
+    }
     const token = /^\/3\/device\/([0-9a-f]+)$/.exec(request.url)?.[1] ?? '';
     const fault = this.answers.get(token) ?? (await this.#validateRequest(request, body, token));
     const headers = { 'apns-id': '00000000-0000-4000-8000-000000000000' };
