@@ -27,12 +27,14 @@ import { getNatsVersion } from './nats-server.ts';
 import {
   runAvailability,
   runBackupScale,
+  runLogEntries,
   runMigration,
   runRegions,
   type AvailabilityOptions,
 } from './test-programs.ts';
 import { NATS_SETUPS } from './nats-setups.ts';
 import { finishProfiles, prepareProfiles, setRecording } from './profiles.ts';
+import { runPushRequests } from './push-requests.ts';
 import { SCENARIOS, SEND_LOADS, type SendLoadName } from './scenarios.ts';
 import { SLICE_SECONDS } from './slices.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
@@ -132,7 +134,8 @@ function hasOtherSide({ against, againstLibrary }: RunOptions): boolean {
 }
 
 function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
-  if (!hasOtherSide(options) || name === 'batch-send') return runOnce(name, options);
+  if (!hasOtherSide(options) || ['batch-send', 'push-requests'].includes(name))
+    return runOnce(name, options);
   if (options.slices && isSendLoad(name, options)) return compareInSlices(name, options);
   return compareWholeRuns(() => runOnce(name, options), options, turn);
 }
@@ -184,6 +187,8 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
     return withLaunch(options.checkout === undefined ? {} : { root: options.checkout }, () =>
       runSustained(options),
     );
+  if (name === 'push-requests') return runPushRequests(options);
+  if (name === 'log-entries') return runLogEntries();
   if (name === 'clone') return runClone();
   if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
@@ -279,7 +284,10 @@ function checkComparison(name: string, options: RunOptions): void {
   if (name === 'versus') checkVersus(options);
   else if ((options.library?.length ?? 0) > 1)
     program.error('only versus takes several libraries: use --against-library');
-  if (options.turns === 0 && (name === 'versus' || isSendLoad(name, options)))
+  if (
+    options.turns === 0 &&
+    (['versus', 'push-requests'].includes(name) || isSendLoad(name, options))
+  )
     program.error('--turns must be at least 1');
   if (options.profile !== undefined && name !== 'sustained' && !Object.hasOwn(ALL_SCENARIOS, name))
     program.error(`${name} cannot be profiled: remove --profile`);
@@ -323,6 +331,8 @@ const program: Command = new Command('bench')
       ...Object.keys(ALL_SCENARIOS),
       'clone',
       'decode-budget',
+      'push-requests',
+      'log-entries',
       'versus',
       'backup-scale',
       'migrate',
@@ -486,7 +496,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, online; versus and --against in slices: ${SLICED_TURNS})`,
+      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, online, push-requests; versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
@@ -557,8 +567,8 @@ const program: Command = new Command('bench')
       program.error(
         'only availability and sustained take --checkout, and not with --against: remove it',
       );
-    if (name === 'decode-budget' && ['url', 'against'].some(isGiven))
-      program.error('decode-budget runs without a server: remove --url and --against');
+    if (['decode-budget', 'log-entries'].includes(name) && ['url', 'against'].some(isGiven))
+      program.error(`${name} runs without a server: remove --url and --against`);
     if (['team', 'node-share', 'live-search'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);

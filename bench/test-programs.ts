@@ -38,6 +38,10 @@ export function runMigration({ megabytes }: BenchOptions): Promise<Report> {
   return runProgram('tests/migration/bench.ts', [megabytes]);
 }
 
+export function runLogEntries(): Promise<Report> {
+  return runProgram('tests/sim/bench.ts', []);
+}
+
 async function runProgram(path: string, numbers: readonly number[]): Promise<Report> {
   const args = [...getNodeArguments(path), ...numbers.map(String)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
