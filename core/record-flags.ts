@@ -31,6 +31,8 @@ export const ROW_RECORD_FLAG = {
   largeGroup: 1,
   /** The Link is subscribed to the conversation. */
   subscribed: 2,
+  /** The conversation is not a DM. Versions before 0.6.0 neither set nor read this flag. */
+  group: 4,
 } as const;
 
 export const LEADS_FLAG = {

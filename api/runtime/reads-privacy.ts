@@ -81,6 +81,12 @@ export class ReadsPrivacy {
     forward(mark);
   }
 
+  /** Looks up the setting while a marker is held, because a stopping gateway cannot wait for it. */
+  prefetch(user: Uint8Array): void {
+    if (this.#cache.get(user) === undefined && this.#options.features.includes('receipts'))
+      this.#scheduleLookup(user);
+  }
+
   /** Called when the user has just changed the setting. */
   update(user: Uint8Array, hides: boolean): void {
     if (this.#cache.size >= REMEMBERED_MAX) this.#cache = new IdMap();

@@ -103,6 +103,8 @@ export const TYPING_INTERVAL_MS = 3000;
 export const TYPING_EXPIRY_MS = 6000;
 export const MARKER_INTERVAL_MS = 200;
 export const MARKER_INTERVAL_LARGE_MS = 2000;
+/** How long after a group message its delivery marker may wait for a read. Keep it well below the wait before a push. */
+export const DELIVERY_HOLD_MS = 2000;
 export const TOKEN_INTERVAL_MS = 10_000;
 /** How often a connection renews its sync position, which usually needs no query. */
 export const CHECK_INTERVAL_MS: number = 5 * 60_000;

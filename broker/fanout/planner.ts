@@ -125,10 +125,12 @@ export class Planner {
     { sequence, index }: { readonly sequence: number; readonly index: number },
   ): void {
     const size = view.memberCount >= this.#headsMembersMin ? ROW_RECORD_FLAG.largeGroup : 0;
+    const kind = view.kind === 'direct' ? 0 : ROW_RECORD_FLAG.group;
     const followers = this.#routes.getFollowers(view.conversation);
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
-      const flags = size | (followers?.has(outlet) === true ? ROW_RECORD_FLAG.subscribed : 0);
+      const flags =
+        size | kind | (followers?.has(outlet) === true ? ROW_RECORD_FLAG.subscribed : 0);
       if (outlet.admit(origin.shard, origin.index)) {
         const bytes = 4 + 4 * handles.length + row.length;
         const header = {

@@ -226,7 +226,7 @@ describe('pushes from a store to its gateways', () => {
     const conversation = setUpGroup(gateway);
     gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
-    assert.ok(gateway.getRecords(RECORD.row).every(({ flags }) => flags === 1));
+    assert.ok(gateway.getRecords(RECORD.row).every(({ flags }) => flags === 0b101));
     gateway.got.length = 0;
     gateway.command(buildMessage(2, { to: conversation, mentions: [CEM] }));
     await node.time.settle();

@@ -413,9 +413,9 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
           ? host.users.findUnknownWithDeadline(effect.users, this.#wrapCallback(effect.done))
           : host.users.unknown(effect.users, this.#wrapCallback(effect.done));
       case 'reported':
-        if (this.protocol.caller !== undefined)
-          host.quality.reported(this, this.protocol.caller, effect.marks);
-        return;
+        if (this.protocol.caller === undefined) return;
+        host.readsPrivacy.prefetch(this.protocol.caller.user);
+        return host.quality.reported(this, this.protocol.caller, effect.marks);
       case 'mark':
         return host.readsPrivacy.mark(effect.command, (mark) => host.stores.post(mark));
       case 'typing':

@@ -25,7 +25,8 @@ import {
   type Slab,
 } from '../../core/record.ts';
 import { CONVERSATION_FLAG, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
-import { RowView } from '../../core/row.ts';
+import { ROW_FLAG, RowView } from '../../core/row.ts';
+import { DELIVERY_HOLD_MS } from '../../api/validation/limits.ts';
 import type { Connection } from './connection.ts';
 import type { Feed } from '../../api/store-client/feed.ts';
 import type { QualityMetrics } from './quality/quality.ts';
@@ -43,6 +44,7 @@ interface FanOutOptions {
   readonly log: Logger;
   readonly quality: Pick<QualityMetrics, 'beginFanOut' | 'recordPush' | 'arrived'>;
   readonly nowMs: () => number;
+  readonly wallMs: () => number;
   /** Called when a shard's feed has a gap. All connections then check for missed data. */
   readonly resync: (shard: number) => void;
   /** Reports the arrival position of one of this device's connections, which may be on another gateway. */
@@ -111,11 +113,13 @@ export class FanOut {
     const handles = readHandles(payload);
     const isLargeGroup = (flagsAt(slab, at) & ROW_RECORD_FLAG.largeGroup) !== 0;
     const conversation = idAt(slab, at);
-    const row = new RowFrames(new RowView(payload, handles.end), {
+    const view = new RowView(payload, handles.end);
+    const row = new RowFrames(view, {
       conversation,
       epoch: extraAt(slab, at),
       head: positionAt(slab, at),
       isLargeGroup,
+      hold: (flagsAt(slab, at) & ROW_RECORD_FLAG.group) === 0 ? undefined : this.#getHold(view),
     });
     const { feed, routes, quality } = this.#options;
     this.#rows++;
@@ -126,6 +130,14 @@ export class FanOut {
       for (const connection of routes.getByHandle(u32At(payload, 4 + i * 4)))
         this.#deliver(connection, row, isWatched);
     quality.arrived(conversation, row, this.#deliveries - before);
+  }
+
+  /** The push worker decides on a mention at once, so that row's markers are not held. */
+  #getHold(row: RowView): RowFrames['hold'] {
+    const fromMs = this.#options.nowMs();
+    const ageMs = Math.max(0, this.#options.wallMs() - row.timeMs);
+    const hasMention = row.has(ROW_FLAG.mentionAll) || row.mentions.length > 0;
+    return { fromMs, untilMs: hasMention ? fromMs : fromMs + DELIVERY_HOLD_MS - ageMs };
   }
 
   #deliver(connection: Connection, row: RowFrames, isWatched: boolean): void {

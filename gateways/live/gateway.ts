@@ -518,6 +518,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   #createFanOut(): FanOut {
     const options = this.#options;
     return new FanOut({
+      wallMs: () => this.#options.clock.nowMs(),
       quality: this.quality,
       routes: this.#routes,
       scopes: this.#scopes,

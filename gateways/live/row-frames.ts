@@ -29,6 +29,7 @@ export class RowFrames implements RowEvent {
   readonly epoch: number;
   readonly head: number;
   readonly isLargeGroup: boolean;
+  readonly hold: RowEvent['hold'];
   readonly sequence: number;
   readonly timeMs: number;
   readonly device: Uint8Array;
@@ -41,13 +42,14 @@ export class RowFrames implements RowEvent {
   #cachedFields: RowFields | undefined;
 
   /** The row is read in place, so it must be encoded before its slab is released. */
-  constructor(row: RowView, place: RowPlace & { readonly isLargeGroup: boolean }) {
+  constructor(row: RowView, place: RowPlace & Pick<RowEvent, 'isLargeGroup' | 'hold'>) {
     this.#view = row;
     this.#place = place;
     this.conversationId = encodeId('cnv', place.conversation);
     this.epoch = place.epoch;
     this.head = place.head;
     this.isLargeGroup = place.isLargeGroup;
+    this.hold = place.hold;
     this.sequence = row.sequence;
     this.timeMs = row.timeMs;
     this.device = row.device;

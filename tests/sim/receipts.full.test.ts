@@ -2,21 +2,28 @@
 /** The cost and the durability of markers and receipts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { directConversationRaw, encodeUuid } from '../../core/ids.ts';
+import {
+  directConversationRaw,
+  encodeId,
+  encodeUuid,
+  groupConversationRaw,
+} from '../../core/ids.ts';
 import { forEachRecord, kindAt, RECORD, requestAt, type Slab } from '../../core/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
+import { ACK_WAIT_MS } from '../../services/push/decision.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';
 import { simulateScale } from './scale-world.ts';
 import { Simulation } from './simulation.ts';
 
-/** Two users of one DM, whose gateway is not on the leader's node. */
+/** Two users of one DM or group, whose gateway is not on the leader's node. */
 class Fixture {
   readonly world: Simulation;
   /** The number of markers on all Links. */
   markers = 0;
   writer!: ScaleDevice;
   reader!: ScaleDevice;
+  #group: Uint8Array | undefined;
 
   constructor(deferredRecordsNodesMin: number) {
     const swarm = createCaseSwarm({ seed: TEST_SEED, nodes: 3, shards: 1, trace: undefined });
@@ -46,16 +53,34 @@ class Fixture {
     return this;
   }
 
+  /** The group's first row is its creation. The reader then reports only deliveries. */
+  async moveToGroup(): Promise<void> {
+    const id = this.world.random.uuid();
+    this.#group = groupConversationRaw(this.writer.account.user, id);
+    const request = {
+      requestId: encodeUuid(id),
+      name: 'group',
+      members: [this.reader.account.userId],
+    };
+    this.reader.marks = 0;
+    this.writer.request({ call: { method: 'Conversations.Create', request } });
+    await this.advance(60_000);
+    this.reader.marks = 1;
+  }
+
   send(): void {
     const id = encodeUuid(this.world.random.uuid());
-    this.writer.send(`direct:${this.reader.account.userId}`, id, 'hello');
+    const to = this.#group ? encodeId('cnv', this.#group) : `direct:${this.reader.account.userId}`;
+    this.writer.send(to, id, 'hello');
   }
 
   /** Returns the reader's delivery and read markers in the leader's state. */
   getStoredMarkers(): (number | undefined)[] {
     const { user } = this.reader.account;
     const { machine } = this.world.cluster.getLeader(0)?.store?.units[0] ?? assert.fail();
-    const me = machine.view(directConversationRaw(user, this.writer.account.user))?.me(user);
+    const me = machine
+      .view(this.#group ?? directConversationRaw(user, this.writer.account.user))
+      ?.me(user);
     return [me?.deliveredThrough, me?.readThrough];
   }
 
@@ -89,6 +114,34 @@ describe('markers and receipts', () => {
         assert.deepEqual(fixture.getStoredMarkers(), [1, 1], `killed after ${killAfterMs} ms`);
       }
     });
+
+  it('wait for a read only in a group, and are stored long before a push is due', async () => {
+    const fixture = await new Fixture(1).start();
+    await fixture.advance(5000);
+    fixture.send();
+    await fixture.advance(600);
+    assert.deepEqual(fixture.getStoredMarkers(), [1, 0]);
+    await fixture.moveToGroup();
+    fixture.send();
+    await fixture.advance(ACK_WAIT_MS / 2);
+    assert.equal(fixture.getStoredMarkers()[0], 2);
+    [fixture.markers, fixture.reader.marks] = [0, 2];
+    fixture.send();
+    await fixture.advance(ACK_WAIT_MS);
+    assert.deepEqual([fixture.markers, ...fixture.getStoredMarkers()], [1, 3, 3]);
+  });
+
+  it('that wait in a group are stored when their gateway stops', async () => {
+    const fixture = await new Fixture(17).start();
+    await fixture.moveToGroup();
+    fixture.send();
+    await fixture.advance(1000);
+    assert.equal(fixture.markers, 0);
+    const { gateways, time } = fixture.world;
+    for (const { gateway } of gateways) void gateway?.stop();
+    await time.runUntil(time.nowMs + 500);
+    assert.equal(fixture.getStoredMarkers()[0], 2);
+  });
 
   it('share slabs when deferred, and delay no message', async () => {
     const load = { nodes: 8, usersPerNode: 24, messagesPerNode: 80, sendSeconds: 4 };

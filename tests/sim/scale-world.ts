@@ -165,6 +165,8 @@ class ScaleWorld {
       1,
       movers.slice(half).map((device) => () => device.connect('list')),
     );
+    // A connection holds no delivery markers in its first five seconds.
+    await this.#measure(4, []);
     const { sends, deliveries } = this.#planMessages();
     const message = await measureEach(4 * (this.#options.sendSeconds ?? 1), sends);
     const received = this.#checkRows(deliveries);

@@ -189,6 +189,9 @@ export class ClientProtocol {
     if (this.#phase !== 'live') return 'none';
     const { progress, requests } = this.#parts();
     const { conversationId } = row;
+    const isHead =
+      this.#pushesHeads || (row.isLargeGroup && this.#focus?.has(conversationId) !== true);
+    if (!isHead) requests.expectMarker(row);
     if (progress.holdIfCatchingUp(conversationId, row.sequence)) return 'none';
     if (this.#isCongested) {
       this.#outgoing ??= new GapTracker();
@@ -196,8 +199,7 @@ export class ClientProtocol {
       return 'none';
     }
     progress.onWrite();
-    if (this.#pushesHeads || (row.isLargeGroup && this.#focus?.has(conversationId) !== true))
-      return 'head';
+    if (isHead) return 'head';
     return requests.isOwnRow(row) ? 'stub' : 'full';
   }
 
@@ -278,6 +280,7 @@ export class ClientProtocol {
   resync(nowMs: number): void {
     if (this.#phase !== 'live') return;
     const { progress, requests } = this.#parts();
+    requests.pauseHolds(nowMs);
     requests.resendMarkers();
     progress.resync(nowMs);
     this.#focus?.resync();
@@ -294,6 +297,7 @@ export class ClientProtocol {
   drain(afterMs: number, nowMs: number): void {
     if (this.#phase === 'closed') return;
     if (this.#phase !== 'live') return this.close('DRAINING');
+    this.#parts().requests.pauseHolds(nowMs, afterMs);
     this.#deadlines.setMoveDeadline(nowMs + afterMs);
     this.tick(nowMs);
   }
@@ -306,6 +310,7 @@ export class ClientProtocol {
   /** Sends the close frame and closes the connection. `message` adds human-readable detail to the reason. */
   close(reason: Reason, message = ''): void {
     if (this.#phase === 'closed') return;
+    this.#admitted?.requests.flushMarkers(Infinity);
     const code = getCloseCode(reason);
     this.push({ close: { code, reason, ...(message === '' ? {} : { message }) } });
     this.#emit({ is: 'close', code, reason });
@@ -323,6 +328,7 @@ export class ClientProtocol {
     }
     this.#admitted?.requests.flushMarkers(nowMs);
     this.#admitted?.requests.resendMarkersIfDue(nowMs);
+    this.#admitted?.requests.dropIdleMarkers(nowMs);
     for (const who of this.#typing?.takeExpired(nowMs) ?? [])
       this.push({ typing: { ...who, state: 'stopped' } });
     this.#admitted?.progress.tick(nowMs);
@@ -399,7 +405,8 @@ export class ClientProtocol {
     { since, cursors }: { since: SyncPosition | undefined; cursors: readonly ResumeCursor[] },
     nowMs: number,
   ): void {
-    const { caller, progress } = this.#parts();
+    const { caller, progress, requests } = this.#parts();
+    requests.pauseHolds(nowMs);
     const partialSync = hello.features.includes('partialSync');
     this.#phase = 'live';
     this.push(

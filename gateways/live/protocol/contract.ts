@@ -68,6 +68,8 @@ export interface RowEvent {
   readonly head: number;
   readonly sequence: number;
   readonly isLargeGroup: boolean;
+  /** In a group, the period from the row's arrival in which its delivery marker may wait for a read. */
+  readonly hold?: { readonly fromMs: number; readonly untilMs: number } | undefined;
   readonly device: Uint8Array;
   readonly outbox: Uint8Array;
   readonly clientMessageId: Uint8Array;

@@ -2,8 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeCommand } from '../../../core/command-codec.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
-import { createCaller, SCRIPT_EPOCH, ScriptedProtocol } from '../../testing/scripted-protocol.ts';
+import {
+  createCaller,
+  createRowEvent,
+  SCRIPT_EPOCH,
+  ScriptedProtocol,
+} from '../../testing/scripted-protocol.ts';
 import { ID } from '../../testing/one-conversation.ts';
+import { MarkerCoalescer } from './marker-coalescer.ts';
 
 describe('client protocol: read and delivery markers', () => {
   const report = (sequence: number, over: object = {}): object => ({
@@ -143,6 +149,106 @@ describe('client protocol: read and delivery markers', () => {
     resumeFeed(script);
     assert.equal(script.count('mark'), 2);
   });
+  it('leave no state once they are confirmed and idle', () => {
+    const markers = new MarkerCoalescer();
+    const id = new Uint8Array(16);
+    const mark = { conversation: id, conversationId: ID, deliveredThrough: 1, readThrough: 1 };
+    markers.recordRow('never reported', 1, 2000, 0);
+    markers.offer(mark, id, 200, 0);
+    markers.dropIdle(20_000);
+    assert.equal(markers.getUnconfirmed(id).length, 1);
+    markers.confirm(ID, mark, 20_000);
+    markers.dropIdle(29_999);
+    assert.equal(markers.isEmpty, false);
+    markers.dropIdle(30_000);
+    assert.equal(markers.isEmpty, true);
+    markers.confirm(ID, mark, 40_000);
+    assert.ok(markers.offer(mark, id, 200, 40_000), 'a repeated read carries the privacy setting');
+  });
+  it('are forgotten by an idle connection at its next ping', () => {
+    const script = new ScriptedProtocol({ pingIntervalMs: 25_000 }).connect();
+    confirm(script, 3);
+    for (let i = 0; i < 60; i++) {
+      script.advance(1000);
+      script.frame({ pong: {} });
+    }
+    script.frame(report(3));
+    assert.equal(script.count('mark'), 1);
+  });
+
+  describe('in a group', () => {
+    const deliver = (script: ScriptedProtocol, sequence: number): void => {
+      const hold = { fromMs: script.nowMs, untilMs: script.nowMs + 2000 };
+      script.protocol.deliver(
+        createRowEvent({ conversationId: ID, sequence, hold, device: newRawId(7) }),
+      );
+    };
+    const receiveFirst = (connectedMs = 5000): ScriptedProtocol => {
+      const script = connect();
+      script.advance(connectedMs);
+      deliver(script, 1);
+      return script;
+    };
+    it('wait for a read, which replaces the delivery at once', () => {
+      for (const isLarge of [false, true]) {
+        const script = receiveFirst();
+        if (isLarge) script.large.add(ID);
+        script.frame(report(1));
+        script.advance(700);
+        deliver(script, 2);
+        script.frame(report(2));
+        script.frame({ receipt: { read: [{ conversationId: ID, sequence: 1 }] } });
+        assert.partialDeepStrictEqual(decodeCommand(script.take('mark').command), {
+          deliveredThrough: 2,
+          readThrough: 1,
+        });
+        script.advance(9000);
+        assert.equal(script.count('mark'), 0);
+      }
+    });
+    it('wait two seconds from the first row, however many follow', () => {
+      const script = receiveFirst();
+      script.advance(1000);
+      script.frame(report(1));
+      script.advance(999);
+      deliver(script, 2);
+      script.frame(report(2));
+      assert.equal(script.count('mark'), 0);
+      script.advance(1);
+      assert.equal(script.count('mark'), 1);
+    });
+    it('do not wait if they cover an older row, whose push is nearly due', () => {
+      for (const sequence of [1, 2]) {
+        const script = receiveFirst();
+        script.advance(4000);
+        deliver(script, 2);
+        script.frame(report(sequence));
+        assert.equal(script.count('mark'), 1);
+      }
+    });
+    it('do not wait on a new connection, where they may cover missed rows', () => {
+      const script = receiveFirst(4999);
+      script.frame(report(1));
+      assert.equal(script.count('mark'), 1);
+    });
+    const endings: Record<string, (script: ScriptedProtocol) => void> = {
+      bye: (script) => script.frame({ bye: {} }),
+      'a disconnect': ({ protocol }) => protocol.onDisconnect(),
+      'a close by the server': ({ protocol }) => protocol.close('REPLACED'),
+      'a drain': ({ protocol, nowMs }) => protocol.drain(30_000, nowMs),
+      'a gap': ({ protocol, nowMs }) => protocol.resync(nowMs),
+    };
+    for (const [name, end] of Object.entries(endings))
+      it(`stop waiting after ${name}`, () => {
+        const script = receiveFirst();
+        script.frame(report(1));
+        assert.equal(script.count('mark'), 0);
+        script.run(() => end(script));
+        script.advance(0);
+        assert.equal(script.count('mark'), 1);
+      });
+  });
+
   it('are ignored for another epoch and rejected if invalid, and read implies delivered', () => {
     const script = new ScriptedProtocol().connect();
     script.frame(report(3, { epoch: 5 }));

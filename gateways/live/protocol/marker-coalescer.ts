@@ -4,6 +4,9 @@
  * not delayed by an earlier delivery. Markers never decrease, so merging them is
  * lossless and resending them is harmless.
  *
+ * In a group, a delivery marker is held so that a read can replace it. The hold counts from the commit of the oldest
+ * unreported row, as the wait before a push does, so it never adds to the delay of a slow device.
+ *
  * The `me` receipt confirms a marker. An unconfirmed marker may have been lost with a Link or rejected by a busy store,
  * so it is resent whenever a feed resumes, and a last time after about five minutes. The number of resends is limited
  * because a marker that changes nothing has no receipt.
@@ -23,7 +26,13 @@ interface MarkerState {
   /** The positions in the latest `me` receipt, which any of the user's devices may have caused. */
   confirmedDelivered: number;
   confirmedRead: number;
-  isPending: boolean;
+  /** When to send the queued marker, or Infinity if none is queued. */
+  pendingMs: number;
+  /** The sequence number of the latest group row that this connection was sent. */
+  lastRow: number;
+  /** The earliest end of a hold among the rows that the client has not reported. */
+  holdUntilMs: number;
+  usedMs: number;
   /** When the read position last advanced. */
   readMs: number;
   /** When this conversation's next marker may be sent. */
@@ -38,6 +47,8 @@ const REMEMBERED_MAX = 256;
 const UNCONFIRMED_MAX = MARKERS_PER_REPORT_MAX;
 /** A more recent marker may still be in flight, so its last resend waits for the next round. */
 const CONFIRM_WITHIN_MS = 10_000;
+/** A settled entry is kept this long, to recognize late reports and those that another device has already made. */
+const IDLE_MS = 10_000;
 
 export class MarkerCoalescer {
   readonly #markers = new Map<string, MarkerState>();
@@ -50,10 +61,34 @@ export class MarkerCoalescer {
     return this.#nextDueMs;
   }
 
+  get isEmpty(): boolean {
+    return this.#markers.size === 0;
+  }
+
   get hasUnconfirmed(): boolean {
-    for (const { sentMs, isPending } of this.#markers.values())
-      if (isPending || sentMs < Infinity) return true;
+    for (const state of this.#markers.values()) if (!isSettled(state)) return true;
     return false;
+  }
+
+  /** Records a group's row, whose delivery marker may be held until `holdUntilMs`. */
+  recordRow(conversationId: string, sequence: number, holdUntilMs: number, nowMs: number): void {
+    const known = this.#getState(conversationId, nowMs);
+    const isOldest = Math.max(known.delivered, known.confirmedDelivered) >= known.lastRow;
+    known.holdUntilMs = isOldest ? holdUntilMs : Math.min(known.holdUntilMs, holdUntilMs);
+    known.lastRow = sequence;
+  }
+
+  /** Ends all holds. The markers then wait only for their conversation's interval. */
+  releaseHeld(nowMs: number): void {
+    for (const state of this.#markers.values()) {
+      state.holdUntilMs = -Infinity;
+      if (state.pendingMs < Infinity) this.#queue(state, Math.max(state.dueMs, nowMs));
+    }
+  }
+
+  dropIdle(nowMs: number): void {
+    for (const [conversationId, state] of this.#markers)
+      if (isSettled(state) && nowMs - state.usedMs >= IDLE_MS) this.#markers.delete(conversationId);
   }
 
   /** Returns the command if the marker may be sent immediately. Otherwise the marker is either queued or redundant. */
@@ -65,8 +100,8 @@ export class MarkerCoalescer {
   ): Uint8Array | undefined {
     const known = this.#getState(mark.conversationId, nowMs);
     if (known.conversation === EMPTY) known.conversation = mark.conversation;
-    if (mark.deliveredThrough <= known.delivered && mark.readThrough <= known.read) {
-      if (known.isPending || nowMs < known.dueMs) return undefined;
+    if (isRepeated(mark, known)) {
+      if (known.pendingMs < Infinity || nowMs < known.dueMs) return undefined;
       // A client that repeats a marker may have changed its privacy setting, which the command carries.
       recordSend(known, intervalMs, nowMs);
       return encodeMarkerCommand(
@@ -84,14 +119,14 @@ export class MarkerCoalescer {
     known.delivered = Math.max(known.delivered, mark.deliveredThrough);
     known.read = Math.max(known.read, mark.readThrough);
     if (isConfirmed(known)) return undefined;
-    if (!known.isPending && (isUrgent || nowMs >= known.dueMs)) {
+    const sendMs = isRead ? known.dueMs : Math.max(known.dueMs, known.holdUntilMs);
+    if (isUrgent || nowMs >= sendMs) {
       recordSend(known, intervalMs, nowMs);
       // This postpones the resend of an unconfirmed read, so include that read.
       const read = known.read > known.confirmedRead ? known.read : mark.readThrough;
-      return encodeMarkerCommand(caller, mark.conversation, mark.deliveredThrough, read);
+      return encodeMarkerCommand(caller, mark.conversation, known.delivered, read);
     }
-    known.isPending = true;
-    this.#nextDueMs = Math.min(this.#nextDueMs, known.dueMs);
+    this.#queue(known, sendMs);
     return undefined;
   }
 
@@ -101,7 +136,7 @@ export class MarkerCoalescer {
     known.confirmedDelivered = receipt.deliveredThrough;
     known.confirmedRead = receipt.readThrough;
     if (!isConfirmed(known)) return;
-    known.isPending = false;
+    known.pendingMs = Infinity;
     known.sentMs = Infinity;
   }
 
@@ -114,12 +149,11 @@ export class MarkerCoalescer {
     const commands: Uint8Array[] = [];
     let next = Infinity;
     for (const mark of this.#markers.values()) {
-      if (!mark.isPending) continue;
-      if (mark.dueMs > nowMs) {
-        next = Math.min(next, mark.dueMs);
+      if (mark.pendingMs === Infinity) continue;
+      if (mark.pendingMs > nowMs) {
+        next = Math.min(next, mark.pendingMs);
         continue;
       }
-      mark.isPending = false;
       recordSend(mark, intervalOf(mark.conversation), nowMs);
       commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     }
@@ -151,9 +185,17 @@ export class MarkerCoalescer {
     return commands;
   }
 
+  #queue(state: MarkerState, sendMs: number): void {
+    state.pendingMs = Math.min(state.pendingMs, sendMs);
+    this.#nextDueMs = Math.min(this.#nextDueMs, sendMs);
+  }
+
   #getState(conversationId: string, nowMs: number): MarkerState {
     const known = this.#markers.get(conversationId);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      known.usedMs = nowMs;
+      return known;
+    }
     this.#prune(nowMs);
     const state: MarkerState = {
       conversation: EMPTY,
@@ -161,7 +203,10 @@ export class MarkerCoalescer {
       read: 0,
       confirmedDelivered: 0,
       confirmedRead: 0,
-      isPending: false,
+      pendingMs: Infinity,
+      lastRow: 0,
+      holdUntilMs: -Infinity,
+      usedMs: nowMs,
       readMs: -Infinity,
       dueMs: -Infinity,
       sentMs: Infinity,
@@ -175,7 +220,7 @@ export class MarkerCoalescer {
     let unconfirmed = 0;
     // Newest first, so that markers that can never be confirmed do not displace later ones.
     for (const [conversationId, mark] of [...this.#markers].reverse()) {
-      if (mark.isPending || mark.dueMs > nowMs) continue;
+      if (mark.pendingMs < Infinity || mark.dueMs > nowMs) continue;
       if (mark.sentMs === Infinity || ++unconfirmed > UNCONFIRMED_MAX)
         this.#markers.delete(conversationId);
     }
@@ -183,11 +228,29 @@ export class MarkerCoalescer {
   }
 }
 
+/** A confirmed read counts too, because the entry that recorded its first report may have been dropped. */
+function isRepeated(
+  { deliveredThrough, readThrough }: MarkerPositions,
+  state: MarkerState,
+): boolean {
+  if (deliveredThrough <= state.delivered && readThrough <= state.read) return true;
+  return (
+    readThrough > 0 &&
+    readThrough <= state.confirmedRead &&
+    deliveredThrough <= state.confirmedDelivered
+  );
+}
+
+function isSettled(state: MarkerState): boolean {
+  return state.pendingMs === Infinity && state.sentMs === Infinity;
+}
+
 function isConfirmed(state: MarkerState): boolean {
   return state.delivered <= state.confirmedDelivered && state.read <= state.confirmedRead;
 }
 
 function recordSend(state: MarkerState, intervalMs: number, nowMs: number): void {
+  state.pendingMs = Infinity;
   state.dueMs = nowMs + intervalMs;
   if (!isConfirmed(state)) state.sentMs = nowMs;
 }

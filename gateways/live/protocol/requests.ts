@@ -55,6 +55,8 @@ interface Lane {
 const OUTBOXES_MAX = 4;
 const OWN_SENDS_MAX = 512;
 const MARKER_RESEND_MS = 5 * 60_000;
+/** The wait before a push. For this long after a gap, a marker may cover a missed row whose push is about to be sent. */
+const HOLD_PAUSE_MS = 5_000;
 
 export class Requests {
   readonly #context: GatewayContext;
@@ -74,6 +76,8 @@ export class Requests {
   #markerRate: bounds.TokenBucket | undefined;
   /** When to next resend unconfirmed markers. */
   #resendDueMs = Infinity;
+  /** The delivery markers of rows that arrive before this time are not held. */
+  #holdsFromMs = 0;
   /** The outboxes that this connection sends from. Their rows are echoed without bodies. */
   #outboxes: readonly Uint8Array[] = [];
   /** The IDs of messages that were sent without an outbox and whose rows have not been pushed yet. */
@@ -167,6 +171,33 @@ export class Requests {
     const { user } = this.#caller();
     for (const command of this.#markers.takeDue(untilMs, user, (id) => this.#getMarkerInterval(id)))
       this.#emit({ is: 'mark', command });
+  }
+
+  /** Records a row that the client is expected to report as delivered. */
+  expectMarker({ conversationId, sequence, hold, device }: RowEvent): void {
+    if (hold === undefined || sameBytes(device, this.#caller().device)) return;
+    const untilMs = hold.fromMs < this.#holdsFromMs ? -Infinity : hold.untilMs;
+    (this.#markers ??= new MarkerCoalescer()).recordRow(
+      conversationId,
+      sequence,
+      untilMs,
+      hold.fromMs,
+    );
+  }
+
+  /** Releases the held delivery markers, and holds none for a while. */
+  pauseHolds(nowMs: number, extraMs = 0): void {
+    this.#holdsFromMs = Math.max(this.#holdsFromMs, Math.ceil(nowMs + extraMs + HOLD_PAUSE_MS));
+    this.#markers?.releaseHeld(nowMs);
+  }
+
+  /** Needs no timer, because pings wake an idle connection. The rate limit has refilled by the time it is dropped. */
+  dropIdleMarkers(nowMs: number): void {
+    this.#markers?.dropIdle(nowMs);
+    if (this.#markers?.isEmpty !== true) return;
+    this.#markers = undefined;
+    this.#markerRate = undefined;
+    this.#resendDueMs = Infinity;
   }
 
   confirmMarkers(conversationId: string, receipt: MarkerPositions, nowMs: number): void {
