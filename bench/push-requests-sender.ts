@@ -10,7 +10,7 @@ import type * as FcmModule from '../services/push/providers/fcm.ts';
 import type * as WebPushModule from '../services/push/providers/web-push.ts';
 
 const IN_FLIGHT = 16;
-const REQUESTS = 2_000;
+const REQUESTS = { fcm: 1_600, webpush: 480 };
 const MESSAGE = { ...TEST_MESSAGE, body: 'x'.repeat(200) };
 
 const [root = '', url = ''] = process.argv.slice(2);
@@ -48,7 +48,7 @@ const tokens = {
 async function runTurn(provider: keyof typeof providers): Promise<void> {
   const target = { device: 'bench', provider, token: tokens[provider], preview: 'full' } as const;
   const sendShare = async (): Promise<void> => {
-    for (let i = 0; i < REQUESTS / IN_FLIGHT; i++) {
+    for (let i = 0; i < REQUESTS[provider] / IN_FLIGHT; i++) {
       const { is, text } = await providers[provider].send(target, MESSAGE);
       if (is !== 'taken') throw new TypeError(`a request failed: ${text}`);
     }
@@ -56,7 +56,7 @@ async function runTurn(provider: keyof typeof providers): Promise<void> {
   const before = process.cpuUsage();
   await Promise.all(Array.from({ length: IN_FLIGHT }, sendShare));
   const { user, system } = process.cpuUsage(before);
-  process.send?.((user + system) / REQUESTS);
+  process.send?.((user + system) / REQUESTS[provider]);
 }
 
 process.on('disconnect', () => process.exit());

@@ -45,6 +45,10 @@ async function measure(
   for (let turn = -WARM_TURNS; turn < turns; turn++) {
     const cost: [number, number] = [0, 0];
     for (const [side, sender] of sides.reverse()) cost[side] = await runTurn(sender, provider);
+    const shown = cost.slice(0, sides.length).map(Math.round).join(' against ');
+    process.stderr.write(
+      `${provider}, ${turn < 0 ? 'warm-up' : `turn ${turn + 1}`}: ${shown} µs\n`,
+    );
     if (turn >= 0) costs.push(cost);
   }
   const getMean = (side: 0 | 1): number =>
