@@ -226,6 +226,13 @@ describe('client protocol: read and delivery markers', () => {
         assert.equal(script.count('mark'), 1);
       }
     });
+    it('wait again long after a row that the client never reported', () => {
+      const script = receiveFirst();
+      script.nowMs += 10_000;
+      deliver(script, 2);
+      script.frame(report(2));
+      assert.equal(script.count('mark'), 0);
+    });
     it('do not wait on a new connection, where they may cover missed rows', () => {
       const script = receiveFirst(4999);
       script.frame(report(1));

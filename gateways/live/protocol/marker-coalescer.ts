@@ -72,8 +72,11 @@ export class MarkerCoalescer {
 
   /** Records a group's row, whose delivery marker may be held until `holdUntilMs`. */
   recordRow(conversationId: string, sequence: number, holdUntilMs: number, nowMs: number): void {
+    // After an idle period, the pushes of any unreported rows are already decided.
+    const wasIdle = nowMs - (this.#markers.get(conversationId)?.usedMs ?? nowMs) >= IDLE_MS;
     const known = this.#getState(conversationId, nowMs);
-    const isOldest = Math.max(known.delivered, known.confirmedDelivered) >= known.lastRow;
+    const isOldest =
+      wasIdle || Math.max(known.delivered, known.confirmedDelivered) >= known.lastRow;
     known.holdUntilMs = isOldest ? holdUntilMs : Math.min(known.holdUntilMs, holdUntilMs);
     known.lastRow = sequence;
   }
