@@ -41,6 +41,17 @@ describe('account changes since a transaction horizon', () => {
     assert.deepEqual(await countChanges(), [1, 1, 2]);
   });
 
+  it('include disabling and enabling an account, which other users see in its profile', async () => {
+    const { user } = await fixture.signUp('ann');
+    const readTime = async (): Promise<number | undefined> =>
+      (await fixture.node.identity.listEventsSince(0)).profiles[0]?.updateTimeMs;
+    for (const disabledMs of [user.updateTimeMs + 60_000, undefined]) {
+      const before = await readTime();
+      await fixture.stores.administration.setDisabled(user.userId, disabledMs);
+      assert.notEqual(await readTime(), before);
+    }
+  });
+
   it('include a revocation that commits after a later transaction', async () => {
     const { identity } = fixture.node;
     await fixture.signUp('ann');

@@ -165,13 +165,13 @@ const ARE_MANY: Statement = {
 };
 const DISABLE: Statement = {
   name: 'admin_user_disable',
-  text: `update users set suspended_at = $2 where user_id = $1 and suspended_at is null
-    returning user_id`,
+  text: `update users set suspended_at = $2, updated_at = $2, version = version + 1
+    where user_id = $1 and suspended_at is null returning user_id`,
 };
 const ENABLE: Statement = {
   name: 'admin_user_enable',
-  text: `update users set suspended_at = null where user_id = $1 and suspended_at is not null
-    returning user_id`,
+  text: `update users set suspended_at = null, updated_at = now(), version = version + 1
+    where user_id = $1 and suspended_at is not null returning user_id`,
 };
 /** The user's devices are notified, just like for any other profile change. */
 const SET_ROLE: Statement = {
