@@ -170,7 +170,7 @@ describe('a cluster during database outages', () => {
       await assert.rejects(auth.credential('refused'), {
         reason: /SESSION_REVOKED|BACKEND_UNAVAILABLE/,
       });
-    assert.equal((await ana.request('POST', '/v1/export', {}, token))['status'], 401);
+    assert.equal((await ana.request('POST', '/v1/export', {}, token))['status'], 503);
     const transports = [await nodeWebSocket()];
     const sdk = createClient({
       url,
