@@ -40,7 +40,8 @@ import { SLICE_SECONDS } from './slices.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
 import { WORKLOADS } from './sizing-workloads.ts';
 import { COMMUNITY_USERS } from './sustained/dataset.ts';
-import { runSustained, type SustainedOptions } from './sustained/sustained.ts';
+import type { SustainedOptions } from './sustained/node.ts';
+import { runSustained } from './sustained/sustained.ts';
 import { setUpTls } from './tls.ts';
 import { runVersus, type VersusOptions } from './versus.ts';
 import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
@@ -410,6 +411,21 @@ const program: Command = new Command('bench')
   .addOption(createNumberOption('minutes', 8, 'minutes of load, or 0 to only connect (sustained)'))
   .option('--dataset <folder>', 'keep the accounts and conversations for later runs (sustained)')
   .option('--heap-snapshot <folder>', 'write each gateway thread’s heap at the end (sustained)')
+  .addOption(
+    new Option(
+      '--save-costs <file>',
+      'calibrate the capacity model, and create or update this file (sustained)',
+    ).conflicts([
+      'against',
+      'againstLibrary',
+      'minutes',
+      'rate',
+      'tls',
+      'profile',
+      'heapSnapshot',
+      'runs',
+    ]),
+  )
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { getErrorCode, ParleyError } from '../core/errors.ts';
-import { parseCosts, getBundledCostsPath } from './capacity/costs.ts';
+import {
+  parseCosts,
+  getBundledCostsPath,
+  getConnectionBytes,
+  readBundledCosts,
+} from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
 import {
   SIZES,
@@ -49,6 +54,9 @@ interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSea
   readonly databaseRows: number;
   readonly pushDevices: number;
   readonly notified: number;
+  readonly opened: number;
+  readonly webPush: number;
+  readonly clientTls: boolean;
   readonly steps: number;
   readonly costs?: string;
   readonly showCosts?: boolean;
@@ -206,6 +214,16 @@ function clusterOptions(): readonly Option[] {
     new Option('--notified <percent>', 'percentage of recipients who get a push notification')
       .argParser(shareParser(0))
       .default(DEFAULT_CLUSTER.notifiedShare, formatPercent(DEFAULT_CLUSTER.notifiedShare)),
+    new Option('--opened <percent>', 'percentage of notified recipients who connect as a result')
+      .argParser(shareParser(0))
+      .default(DEFAULT_CLUSTER.openedShare, formatPercent(DEFAULT_CLUSTER.openedShare)),
+    new Option(
+      '--web-push <percent>',
+      'percentage of push devices that use Web Push, not APNs or FCM',
+    )
+      .argParser(shareParser(0))
+      .default(DEFAULT_CLUSTER.webPushShare, formatPercent(DEFAULT_CLUSTER.webPushShare)),
+    new Option('--no-client-tls', 'assume that a load balancer terminates TLS'),
     new Option('--costs <file>', 'file from --save-costs (default: built-in measurements)'),
     new Option('--show-costs', 'also print the CPU costs that the estimate uses'),
   ];
@@ -253,12 +271,16 @@ function planCluster(command: Command, options: Options): void {
     databaseRowsMax: options.databaseRows,
     pushDevices: options.pushDevices,
     notifiedShare: options.notified,
+    openedShare: options.opened,
+    webPushShare: options.webPush,
+    hasTls: options.clientTls,
     nodes,
     shards: options.shards,
     costs: parseCosts(readText(costs), costs),
   };
   const found = planCapacity(question);
-  const inputs = { ...question, assumed: ASSUMED };
+  const connectionBytes = getConnectionBytes(question.costs, question.hasTls);
+  const inputs = { ...question, assumed: { ...ASSUMED, connectionBytes } };
   printResult(options, { ...found, inputs }, () => {
     printOutput(formatPlan(found, question));
     if (options.showCosts === true) printOutput(formatCosts(question.costs));
@@ -281,8 +303,11 @@ async function measure(command: Command, options: Options): Promise<void> {
       printMessage(formatTrial(tried)),
     );
   });
-  const inputs = { habits, assumed: ASSUMED };
-  printResult(options, { ...fitting, inputs }, () => printOutput(formatCapacity(fitting, habits)));
+  const connectionBytes = getConnectionBytes(readBundledCosts(), true);
+  const inputs = { habits, assumed: { ...ASSUMED, connectionBytes } };
+  printResult(options, { ...fitting, inputs }, () =>
+    printOutput(formatCapacity(fitting, habits, connectionBytes)),
+  );
 }
 
 async function saveCosts(command: Command, options: Options, file: string): Promise<void> {

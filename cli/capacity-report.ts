@@ -1,10 +1,10 @@
 /** The human-readable output of `parley capacity`: the result, the bottleneck, and all the assumptions. */
-import type { Costs } from './capacity/costs.ts';
+import { getConnectionBytes, type Costs } from './capacity/costs.ts';
 import { SIZES, UTILIZATION_MAX, type UsageProfile } from './capacity/usage-profile.ts';
 import { NODES_MAX, type Limit, type Plan, type PlanRequest } from './capacity/plan.ts';
 import type { MachineCapacity, MachineLimit, StepResult } from './capacity/measure-machine.ts';
 import { SIMULATED_NODES_MAX } from './capacity/simulated-counts.ts';
-import { HEARTBEAT_MS, PARTS, UNITS } from './capacity/work.ts';
+import { HEARTBEAT_MS, PARTS, UNITS, sumBy } from './capacity/work.ts';
 import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
 import { pluralize, formatTable } from './output.ts';
 
@@ -28,7 +28,7 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
 /** Connections to PostgreSQL. The limit is a rule of thumb. */
 const [NODE_CONNECTIONS, UNPOOLED_CONNECTIONS_MAX] = [40, 1000];
 const NOT_COUNTED =
-  'Not included: files, sign-ins, account changes, history reads, typing, client TLS, OpenSearch machines.';
+  'Not included: files, sign-ins, account changes, history reads, OpenSearch machines.';
 
 export function formatTrial(tried: StepResult): string {
   const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
@@ -36,7 +36,11 @@ export function formatTrial(tried: StepResult): string {
   return `${formatExact(messagesPerSecond)} messages per second, ${formatApproximate(cores)} cores, P99 ${formatApproximate(p99Ms)} ms: ${verdict}`;
 }
 
-export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): string {
+export function formatCapacity(
+  fitting: MachineCapacity,
+  habits: UsageProfile,
+  connectionBytes: number,
+): string {
   const { users, limit, limits, carried: sustained, machine } = fitting;
   return [
     users > 0
@@ -53,8 +57,8 @@ export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): 
     ),
     '',
     `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
-    ...formatAssumptions(habits),
-    'To include reconnects, token refreshes, presence and push notifications, run: parley capacity --users <count> --nodes 1',
+    ...formatAssumptions(habits, connectionBytes),
+    'This is an upper bound, from a few busy senders. To include idle users, reconnects, presence, typing, client TLS and push notifications, run: parley capacity --users <count> --nodes 1',
   ].join('\n');
 }
 
@@ -72,7 +76,7 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
     ['machines', `${formatExact(plan.machines)}, with ${pluralize(Math.min(plan.nodes, request.nodesPerMachine), 'node')} each and ${pluralize(plan.gatewayThreads, 'gateway thread')} per node`],
     ['disks', `${formatSize(plan.diskBytes)} required per node${given}`],
     ['memory', `${formatSize(plan.memoryBytes)} required per node`],
-    ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
+    ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms or more from sender to receiver; garbage collection and disk stalls are not modeled`],
     ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
     ['other machines', formatServiceMachines(plan, request)],
     ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections, ${formatApproximate(plan.reconnectsPerSecond)} reconnects per second`],
@@ -91,9 +95,9 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
     '',
     ...formatSettings(plan),
     '',
-    `Machines: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections per node, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
-    `Push: ${pluralize(pushDevices, 'device')} per user; ${formatPercent(notifiedShare)} of recipients get a notification.`,
-    ...formatAssumptions(habits),
+    `Machines: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections per node, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles${request.hasTls ? ' and terminates TLS' : ''}.`,
+    `Push: ${pluralize(pushDevices, 'device')} per user, ${formatPercent(request.webPushShare)} with Web Push; ${formatPercent(notifiedShare)} of recipients get a notification, and ${formatPercent(request.openedShare)} of those then connect.`,
+    ...formatAssumptions(habits, getConnectionBytes(request.costs, request.hasTls)),
   ].join('\n');
 }
 
@@ -173,16 +177,25 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   return lines;
 }
 
-function formatAssumptions(habits: UsageProfile): readonly string[] {
+function formatAssumptions(habits: UsageProfile, connectionBytes: number): readonly string[] {
   const { messagesEach, peak, onlineShare, groupShare, groupMembers, marks } = habits;
   return [
     'Assumptions (see --help for the workload options):',
     `- Each user sends ${formatApproximate(messagesEach)} messages per day. Peak load is ${formatExact(peak)} times the average, with ${formatPercent(onlineShare)} of users online.`,
     `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
     `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
-    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
+    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
     `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed machine.`,
     NOT_COUNTED,
+  ];
+}
+
+function formatUserCosts({ users: { machine, us, tlsUs } }: Costs): readonly string[] {
+  const format = (unit: keyof typeof us.gateway): string =>
+    formatApproximate(sumBy(PARTS, (part) => us[part][unit]));
+  return [
+    `Distinct users, measured on ${machine.replace(/\p{C}/gu, '')}, add ${format('connection')} per connection and second, ${format('message')} per typed message, and ${format('marker')} for each of its receipts.`,
+    `Client TLS adds ${formatApproximate(tlsUs.handshake)} per connect and ${formatApproximate(tlsUs.frame)} per frame.`,
   ];
 }
 
@@ -223,6 +236,7 @@ export function formatCosts(costs: Costs): string {
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
     'CALLS: one gRPC call between nodes. SEARCH: indexing cost per shard per second, and per message.',
     `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent.`,
+    ...formatUserCosts(costs),
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
     `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
   ].join('\n');

@@ -1,16 +1,13 @@
 /** Samples the server's CPU time, memory and counters. */
 import { readFileSync } from 'node:fs';
+import type { ThreadCores } from '../../cli/capacity/sustained-fit.ts';
 import { getProcessTree, readCpuSeconds } from '../machine.ts';
 import type { ServerUnderLoad } from '../server-process.ts';
 
-/** `rest` is the node's other threads, such as garbage collection, compilation and RocksDB. */
-export type CpuTimes = Readonly<
-  Record<'gateway' | 'store' | 'main' | 'push' | 'rest' | 'database', number>
->;
-
 export interface Sample {
   readonly atMs: number;
-  readonly cpuSeconds: CpuTimes;
+  /** `rest` is the node's other threads, such as garbage collection, compilation and RocksDB. */
+  readonly cpuSeconds: Readonly<Record<keyof ThreadCores, number>>;
   readonly generatorSeconds: number;
   /** Excludes PostgreSQL. */
   readonly rssBytes: number;

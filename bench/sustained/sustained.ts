@@ -1,101 +1,48 @@
 /** `sustained`: the sizing guide's workload on one node, with distinct users who stay connected for minutes. */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { withOtherSide, type AgainstOptions } from '../against.ts';
-import { getLaunch, withLaunch } from '../checkout.ts';
+import { readBundledCosts } from '../../cli/capacity/costs.ts';
+import {
+  predictCores,
+  predictResidentBytes,
+  type SustainedLoad,
+} from '../../cli/capacity/sustained-fit.ts';
 import { getWebSocketLibrary } from '../fleet.ts';
-import { checkLibrary } from '../libraries.ts';
 import type { Report } from '../options.ts';
 import { finishProfiles, setRecording } from '../profiles.ts';
-import { listenForPushes, registerDevices, type PushService } from '../push-service.ts';
-import type { ServerUnderLoad } from '../server-process.ts';
-import { WORKLOADS } from '../sizing-workloads.ts';
-import { setUpTls } from '../tls.ts';
-import { listPushAccounts, prepareDataset, startOnDataset, type Dataset } from './dataset.ts';
-import { getProbeFlag, measureHeaps, type Heaps } from './heap-probe.ts';
+import { saveCosts } from './calibration.ts';
+import { measureHeaps } from './heap-probe.ts';
+import {
+  measureMemory,
+  SETTLE_MS,
+  withNode,
+  type Memory,
+  type Run,
+  type SustainedOptions,
+} from './node.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits, type Sample } from './samples.ts';
-import { Workload } from './workload.ts';
+import { getChatRates, MIXES } from './workload.ts';
 
-/** The default token lifetime, less the server's advance warning. */
-const REFRESH_SECONDS = 540;
-const SEARCHES_PER_MESSAGE = 0.005;
-const SETTLE_MS = 2000;
 const PAUSE_RESOLUTION_MS = 10;
 
-export interface SustainedOptions extends AgainstOptions {
-  readonly users: number;
-  readonly minutes: number;
-  readonly dataset?: string;
-  readonly profile?: string;
-  readonly heapSnapshot?: string;
+interface Usage {
+  readonly cores: { readonly total: number };
+  readonly generatorCores: number;
+  readonly rssMb: number;
+  readonly searchLagSeconds: number;
 }
 
-interface Run {
-  readonly server: ServerUnderLoad;
-  readonly workload: Workload;
-  readonly options: SustainedOptions;
-  readonly probeFolder: string;
-}
-
-interface Memory extends Sample {
-  readonly heaps: Heaps;
-}
-
-let temporaryDataset: string | undefined;
-
-export async function runSustained(options: SustainedOptions): Promise<Report> {
-  const folder = options.dataset ?? (temporaryDataset ??= createTemporaryFolder());
-  // The other checkout is usually older, and could not open this one's data.
-  const dataset = await withLaunch({ flags: [] }, () =>
-    withOtherSide(options, () => prepareDataset(folder, options.users)),
-  );
-  const probeFolder = createTemporaryFolder();
-  const flags = [...getLaunch().flags, getProbeFlag(probeFolder)];
-  const server = await withLaunch({ flags }, () =>
-    startOnDataset(folder, options.tls ? setUpTls() : {}),
-  );
-  const workload = new Workload(server, dataset.communities);
-  let pushService: PushService | undefined;
-  try {
-    checkLibrary(server);
-    if (options.minutes > 0)
-      pushService = await receivePushes(server, dataset, () => workload.counts.notifications++);
-    return await measureRun({ server, workload, options, probeFolder });
-  } finally {
-    workload.close();
-    await server.stop();
-    pushService?.stop();
-  }
-}
-
-function createTemporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'parley-bench-sustained-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
-async function receivePushes(
-  server: ServerUnderLoad,
-  { pushPort, communities }: Dataset,
-  onPush: () => void,
-): Promise<PushService> {
-  try {
-    return await listenForPushes(onPush, { port: pushPort });
-  } catch {
-    process.stderr.write(`Port ${pushPort} is in use. Registering the push devices again ...\n`);
-    const service = await listenForPushes(onPush);
-    await registerDevices(server.url, listPushAccounts(communities), service.url);
-    return service;
-  }
+export function runSustained(options: SustainedOptions): Promise<Report> {
+  return options.saveCosts === undefined
+    ? withNode(options, {}, measureRun)
+    : saveCosts(options, options.saveCosts);
 }
 
 async function measureRun(run: Run): Promise<Report> {
   const { server, workload, options } = run;
   const { users, minutes, heapSnapshot } = options;
-  await sleep(SETTLE_MS);
   const empty = await measureMemory(run, 'empty');
   await recordProfile(minutes === 0 ? options.profile : undefined, () => workload.connect());
   const seconds = toThreeDigits((performance.now() - empty.atMs) / 1000);
@@ -131,12 +78,11 @@ async function measureRun(run: Run): Promise<Report> {
 async function recordProfile(folder: string | undefined, work: () => Promise<void>): Promise<void> {
   if (folder === undefined) return work();
   setRecording(folder, true);
-  await work().finally(() => finishProfiles(folder));
-}
-
-async function measureMemory({ server, probeFolder }: Run, label: string): Promise<Memory> {
-  const heaps = await measureHeaps(probeFolder, label);
-  return { ...(await takeSample(server)), heaps };
+  try {
+    await work();
+  } finally {
+    await finishProfiles(folder);
+  }
 }
 
 function describeMemory(empty: Memory, now: Memory, users: number): Report {
@@ -148,12 +94,8 @@ function describeMemory(empty: Memory, now: Memory, users: number): Report {
 
 async function measureLoad({ server, workload, options }: Run): Promise<Report> {
   const { users, rate } = options;
-  workload.start({
-    messages: rate,
-    reconnects: (users * WORKLOADS.chat.reconnectsPerHour) / 3600,
-    refreshes: users / REFRESH_SECONDS,
-    searches: rate * SEARCHES_PER_MESSAGE,
-  });
+  const perSecond = getChatRates(users, rate);
+  workload.start(perSecond);
   await sleep(options.warm * 1000);
   const first = await takeSample(server);
   const firstMessages = workload.counts.messages;
@@ -190,21 +132,44 @@ async function measureLoad({ server, workload, options }: Run): Promise<Report> 
       process.stderr.write(`Minute ${minutes.push(minute)}: ${JSON.stringify(minute)}\n`);
     }
   });
+  const usage = describeUsage(first, last);
+  const features = {
+    hasSearch: true,
+    hasTls: options.tls,
+    hasPushThread: last.cpuSeconds.push > 0,
+  };
   return {
     worstP99Ms: Math.max(...minutes.map(({ p99Ms }) => p99Ms)),
-    ...describeUsage(first, last),
+    ...usage,
+    ...compareWithModel({ users, perSecond, ...MIXES.chat, ...features }, usage),
     logEntriesPerMessage: toThreeDigits((last.logEntries - first.logEntries) / messages) || null,
     lost: await workload.finish(),
     minutes,
   };
 }
 
-function describeUsage(before: Sample, after: Sample): Report {
+function describeUsage(before: Sample, after: Sample): Usage {
   const seconds = (after.atMs - before.atMs) / 1000;
   return {
     cores: addTotal(computeIncrease(before.cpuSeconds, after.cpuSeconds, seconds)),
     generatorCores: toThreeDigits((after.generatorSeconds - before.generatorSeconds) / seconds),
     rssMb: Math.round(after.rssBytes / 1e6),
     searchLagSeconds: toThreeDigits(after.searchLagSeconds),
+  };
+}
+
+function compareWithModel(load: SustainedLoad, measured: Usage): Report {
+  const costs = readBundledCosts();
+  const cores = addTotal(predictCores(costs, load));
+  const rssMb = Math.round(predictResidentBytes(costs, load) / 1e6);
+  return {
+    predictedCores: Object.fromEntries(
+      Object.entries(cores).map(([thread, value]) => [thread, toThreeDigits(value)]),
+    ),
+    predictedRssMb: rssMb,
+    predictedToMeasured: {
+      cores: toThreeDigits(cores.total / measured.cores.total),
+      rssMb: toThreeDigits(rssMb / measured.rssMb),
+    },
   };
 }

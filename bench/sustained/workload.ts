@@ -8,6 +8,9 @@ import { WORKLOADS } from '../sizing-workloads.ts';
 import { COMMUNITY_USERS, type Community, type Conversation } from './dataset.ts';
 import { Device, type Cursor, type DeviceEvents } from './device.ts';
 
+/** The default token lifetime, less the server's advance warning. */
+const REFRESH_SECONDS = 540;
+const SEARCHES_PER_MESSAGE = 0.005;
 const MESSAGE_BYTES = 200;
 const CONTACT_OFFSETS = [-4, -3, -2, -1, 1, 2, 3, 4];
 const CONNECTS_AT_ONCE = 64;
@@ -22,6 +25,30 @@ const ACTIONS = ['messages', 'reconnects', 'refreshes', 'searches'] as const;
 
 /** Actions per second. */
 export type Rates = Readonly<Record<(typeof ACTIONS)[number], number>>;
+
+export const MIXES: Readonly<Record<'chat' | 'onlineDirects' | 'offlineDirects', Mix>> = {
+  chat: { groupShare: WORKLOADS.chat.groupShare, offlineShare: 0.2 },
+  onlineDirects: { groupShare: 0, offlineShare: 0 },
+  offlineDirects: { groupShare: 0, offlineShare: 1 },
+};
+
+export interface Mix {
+  readonly groupShare: number;
+  /** Groups always have the dataset's share of offline recipients. */
+  readonly offlineShare: number;
+}
+
+export function getChatRates(
+  users: number,
+  messages: number = users / WORKLOADS.chat.usersPerRate,
+): Rates {
+  return {
+    messages,
+    reconnects: (users * WORKLOADS.chat.reconnectsPerHour) / 3600,
+    refreshes: users / REFRESH_SECONDS,
+    searches: messages * SEARCHES_PER_MESSAGE,
+  };
+}
 
 interface Message {
   readonly sentMs: number;
@@ -52,6 +79,8 @@ export class Workload implements DeviceEvents {
   readonly #turns = { messages: 0, reconnects: 0, refreshes: 0, searches: 0 };
   #latencies = new Histogram();
   #lastCommitted: { readonly device: Device; readonly word: string } | undefined;
+  #mix = MIXES.chat;
+  #connected = 0;
   #inFlight = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -67,11 +96,17 @@ export class Workload implements DeviceEvents {
     );
   }
 
-  async connect(): Promise<void> {
-    await mapParallel(this.#devices.length, (i) => this.#getDevice(i).connect(), CONNECTS_AT_ONCE);
+  /** Connects devices until `count` are online. */
+  async connect(count: number = this.#devices.length): Promise<void> {
+    await mapParallel(
+      count - this.#connected,
+      () => (this.#devices[this.#connected++] as Device).connect(),
+      CONNECTS_AT_ONCE,
+    );
   }
 
-  start(rates: Rates): void {
+  start(rates: Rates, mix: Mix = MIXES.chat): void {
+    this.#mix = mix;
     clearInterval(this.#timer);
     const beganMs = performance.now();
     const first = { ...this.#turns };
@@ -158,9 +193,12 @@ export class Workload implements DeviceEvents {
   async #sendMessage(turn: number): Promise<void> {
     const index = Math.floor(Math.random() * this.#communities.length);
     const { directs, groups } = this.#communities[index] as Community;
-    const { groupShare } = WORKLOADS.chat;
+    const { groupShare, offlineShare } = this.#mix;
     const isGroup = Math.floor((turn + 1) * groupShare) > Math.floor(turn * groupShare);
-    const { id, online, offlineMembers }: Conversation = pick(isGroup ? groups : directs);
+    const offlinePeers = Math.random() < offlineShare ? 1 : 0;
+    const { id, online, offlineMembers }: Conversation = pick(
+      isGroup ? groups : directs.filter((direct) => direct.offlineMembers === offlinePeers),
+    );
     const device = this.#devices[index * COMMUNITY_USERS + pick(online)] as Device;
     device.startTyping(id);
     await sleep(TYPING_MS);

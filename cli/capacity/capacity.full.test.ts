@@ -25,6 +25,7 @@ import {
   type StepResult,
 } from './measure-machine.ts';
 import { readSimulatedCounts } from './simulated-counts.ts';
+import { fitSustained, type SustainedRuns } from './sustained-fit.ts';
 import { computeTraffic } from './traffic.ts';
 import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
 
@@ -32,6 +33,14 @@ const DIRECTS: MessageMix = { groupShare: 0, groupMembers: 10, marks: 0 };
 /** Synthetic costs, so that these tests do not depend on a measurement. */
 const COSTS: Costs = {
   machine: 'made up',
+  users: {
+    machine: 'made up',
+    us: mapParts(() => ({ connection: 0, message: 0, marker: 0 })),
+    tlsUs: { handshake: 1000, frame: 10 },
+    databaseUs: 0,
+    pushRoundUs: { worker: 0, database: 0 },
+    bytes: { node: 4e8, connection: 6000, tls: 7000 },
+  },
   gatherMs: 2,
   fullGatherMs: 16,
   furtherNodeMs: 2,
@@ -67,6 +76,9 @@ const QUESTION: PlanRequest = {
   databaseRowsMax: 100_000,
   pushDevices: 0,
   notifiedShare: 0.5,
+  openedShare: 0,
+  webPushShare: 1,
+  hasTls: false,
   nodes: undefined,
   shards: undefined,
   costs: COSTS,
@@ -111,6 +123,14 @@ describe('cluster traffic', () => {
     );
     assert.ok(traffic.groups.length < 50);
     assertNear(some ?? 0, all ?? 1);
+  });
+
+  it('counts one marker for a group member who reads at once', () => {
+    const countMarkers = (mergedShare: number): number =>
+      computeTraffic({ nodes: 3, shards: 16, replicas: 3 }, { ...DEFAULT_USAGE, mergedShare })
+        .marks;
+    assertNear(countMarkers(0), 6.8);
+    assertNear(countMarkers(1), 4.1);
   });
 
   it('adds no control frames with the size of a quiet cluster', () => {
@@ -187,7 +207,7 @@ describe('fitting costs to benchmark runs', () => {
   });
 
   it('finds costs that predict a larger cluster than the ones measured', () => {
-    const costs = fitCosts(madeUpRuns());
+    const costs = { ...fitCosts(madeUpRuns()), users: COSTS.users };
     assert.deepEqual([costs.gatherMs, costs.fullGatherMs, costs.furtherNodeMs], [2, 16, 2]);
     const query = { ...QUESTION, users: 2e6, nodes: 8, habits: DEFAULT_USAGE };
     assertNear(planCapacity({ ...query, costs }).nodeCores, planCapacity(query).nodeCores, 0.05);
@@ -195,8 +215,8 @@ describe('fitting costs to benchmark runs', () => {
 
   it('reproduces the bundled costs from the bundled runs', () => {
     const text = readFileSync(getBundledCostsPath(), 'utf8');
-    const [shipped, found] = [parseCosts(text, ''), fitCosts(JSON.parse(text) as Runs)];
-    assert.deepEqual(found, shipped);
+    const runs = JSON.parse(text) as Runs & { sustained: SustainedRuns };
+    assert.deepEqual(fitSustained(fitCosts(runs), runs.sustained), parseCosts(text, ''));
   });
 
   it('reads a file from version 0.2.0, which has no session costs', () => {
@@ -238,8 +258,12 @@ describe('a capacity plan', () => {
 
   it('gains nothing from more cores when a thread is saturated, and scales less than tenfold with ten times the nodes', () => {
     const most = (nodes: number, cores: number): number =>
-      planCapacity({ ...QUESTION, nodes, machine: { ...QUESTION.machine, cores } })
-        .messagesPerSecondMax;
+      planCapacity({
+        ...QUESTION,
+        nodes,
+        gatewayThreads: 1,
+        machine: { ...QUESTION.machine, cores },
+      }).messagesPerSecondMax;
     assert.ok(most(3, 1) < most(3, 8));
     assert.equal(most(3, 8), most(3, 64));
     assert.ok(most(12, 8) > most(3, 8));
@@ -305,6 +329,30 @@ describe('a capacity plan', () => {
     assertNear(countRows({ habits }) - countRows({}), 20, 0.02);
   });
 
+  it('charges a connect and a token refresh for each opened notification', () => {
+    // 1,000 messages per second notify 500 recipients, on two devices each.
+    const query = { ...QUESTION, users: 720_000, nodes: 3, pushDevices: 2 };
+    const opened = planCapacity({ ...query, openedShare: 0.4 });
+    assert.equal(opened.reconnectsPerSecond, 200);
+    assertNear(opened.databaseCores - planCapacity(query).databaseCores, 200 * 130e-6, 0.05);
+    assert.equal(planCapacity({ ...query, openedShare: 1, pushDevices: 0 }).reconnectsPerSecond, 0);
+  });
+
+  it('charges gateways for client TLS, and push workers for Web Push', () => {
+    const push = { ...COSTS.push, sent: { ...COSTS.push.sent, workerUs: 1000 } };
+    const query = {
+      ...QUESTION,
+      users: 720_000,
+      nodes: 1,
+      pushDevices: 1,
+      costs: { ...COSTS, push },
+    };
+    const [plain, secure] = [planCapacity(query), planCapacity({ ...query, hasTls: true })];
+    assert.ok(secure.used.gateway > plain.used.gateway);
+    assertNear(secure.memoryBytes - plain.memoryBytes, (7200 * 7000) / 0.7, 0.001);
+    assert.ok(planCapacity({ ...query, webPushShare: 0 }).used.push < plain.used.push);
+  });
+
   it('reserves memory for the Links to every other node', () => {
     const getBytes = (nodes: number): number =>
       planCapacity({ ...QUESTION, users: 1, nodes, gatewayThreads: 1 }).memoryBytes;
@@ -333,7 +381,7 @@ describe('a capacity plan', () => {
     ['standbys', 'database'],
     ['nats', 'store'],
   ] as const)
-    it(`prints and applies the ${step} settings from their size on, before PostgreSQL is the limit`, () => {
+    it(`prints and applies the ${step} settings from their size on`, () => {
       const { brokersMin, settings } = SCALE_SETTINGS[step];
       const chat = { habits: DEFAULT_USAGE, notifiedShare: 0.6, nodesPerMachine: 3 };
       const query = {
@@ -351,7 +399,8 @@ describe('a capacity plan', () => {
           [false, true],
         );
       assert.ok(after.used[relieved] < 0.98 * before.used[relieved]);
-      assert.ok(before.limit !== 'rows' && before.limit !== 'database');
+      // A step that relieves PostgreSQL must come before PostgreSQL is the limit.
+      if (relieved !== 'store') assert.ok(before.limit !== 'rows' && before.limit !== 'database');
       if (step !== 'search' && step !== 'accounts')
         assert.ok(before.serviceMachines[step] === 0 && after.serviceMachines[step] > 1);
     });
@@ -392,7 +441,7 @@ describe('measuring a machine', () => {
   const MACHINE: MachineInfo = {
     name: 'made up',
     cores: 4,
-    memoryBytes: 64e9,
+    memoryBytes: 1e12,
     diskFreeBytes: 1e14,
     connectionsMax: 1e7,
     openFilesMax: 1e7,

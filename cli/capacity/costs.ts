@@ -13,7 +13,25 @@ export interface PushCost {
   readonly rows: number;
 }
 
+/** The costs that only `npm run bench -- sustained --save-costs` measures. */
+export interface UserCosts {
+  readonly machine: string;
+  /** Per connection and second, and per message that a person types and each of its markers. They add to `unitUs`. */
+  readonly us: Readonly<
+    Record<Part, Readonly<Record<'connection' | 'message' | 'marker', number>>>
+  >;
+  /** The gateway's time for client TLS. */
+  readonly tlsUs: Readonly<Record<'handshake' | 'frame', number>>;
+  /** PostgreSQL's background work per second, however many nodes use it. */
+  readonly databaseUs: number;
+  /** The fixed cost of a push worker's round. */
+  readonly pushRoundUs: Readonly<Record<'worker' | 'database', number>>;
+  /** Resident memory under load. `node` excludes connections and PostgreSQL, and `tls` adds to `connection`. */
+  readonly bytes: Readonly<Record<'node' | 'connection' | 'tls', number>>;
+}
+
 export interface Costs {
+  readonly users: UserCosts;
   /** The CPU that the costs were measured on. */
   readonly machine: string;
   /**
@@ -50,6 +68,10 @@ export function getBundledCostsPath(): string {
 export function readBundledCosts(): Costs {
   const file = getBundledCostsPath();
   return parseCosts(readFileSync(file, 'utf8'), file);
+}
+
+export function getConnectionBytes({ users: { bytes } }: Costs, hasTls: boolean): number {
+  return bytes.connection + (hasTls ? bytes.tls : 0);
 }
 
 export function computeCores(work: Units, unitUs: Units): number {
@@ -106,11 +128,33 @@ export function parseCosts(text: string, file: string): Costs {
     }),
     rows: amount('push', name, 'rows'),
   });
+  const amounts = <K extends string>(
+    names: readonly K[],
+    ...path: readonly string[]
+  ): Record<K, number> =>
+    Object.fromEntries(names.map((name) => [name, amount(...path, name)])) as Record<K, number>;
+  const textAt = (...path: readonly string[]): string => {
+    const value = at(...path);
+    return typeof value === 'string' ? value : refuse(`${path.join('.')} is not a string`);
+  };
   // Files from version 0.3.0 and older have no Link or push costs.
   const bundled = at('linkUs') === undefined ? readBundledCosts() : undefined;
-  const machine = at('machine');
   return {
-    machine: typeof machine === 'string' ? machine : refuse('machine is not a string'),
+    machine: textAt('machine'),
+    // Files from version 0.5.0 and older have no costs of distinct users.
+    users:
+      at('users') === undefined
+        ? readBundledCosts().users
+        : {
+            machine: textAt('users', 'machine'),
+            us: mapParts((part) =>
+              amounts(['connection', 'message', 'marker'], 'users', 'us', part),
+            ),
+            tlsUs: amounts(['handshake', 'frame'], 'users', 'tlsUs'),
+            databaseUs: amount('users', 'databaseUs'),
+            pushRoundUs: amounts(['worker', 'database'], 'users', 'pushRoundUs'),
+            bytes: amounts(['node', 'connection', 'tls'], 'users', 'bytes'),
+          },
     gatherMs,
     fullGatherMs,
     furtherNodeMs: amount('furtherNodeMs'),

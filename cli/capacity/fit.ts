@@ -1,5 +1,5 @@
 /** Fits the costs so that the simulation matches the real runs as closely as possible. */
-import { computeCores, countWaits, type Costs } from './costs.ts';
+import { computeCores, countWaits, readBundledCosts, type Costs } from './costs.ts';
 import type { MessageMix } from './usage-profile.ts';
 import { computeTraffic, type Topology } from './traffic.ts';
 import {
@@ -60,7 +60,11 @@ export function fitCosts({ machine, linkUs, sessionUs, push, runs, withSearch }:
     fitPart(
       searched.map(({ run, work }) => ({
         work: computeSearchWork(run.shape, run),
-        cores: Math.max(0, run.cores[part] - computeCores(work[part], unitUs[part])),
+        // Gateways take no part in indexing.
+        cores:
+          part === 'gateway'
+            ? 0
+            : Math.max(0, run.cores[part] - computeCores(work[part], unitUs[part])),
       })),
     ),
   );
@@ -72,6 +76,7 @@ export function fitCosts({ machine, linkUs, sessionUs, push, runs, withSearch }:
   const turns = fitLine(full.map((one) => ({ x: one.run.shape.nodes - 1, y: one.gatherMs })));
   return {
     machine,
+    users: readBundledCosts().users,
     gatherMs,
     fullGatherMs: Math.max(gatherMs, roundSignificant(turns.atZero)),
     furtherNodeMs: roundSignificant(turns.slope),
@@ -133,19 +138,37 @@ function averageUnits(works: readonly Units[]): Units {
   return Object.fromEntries(mean) as Units;
 }
 
-/** Non-negative least squares: optimizes each cost in turn while holding the others fixed. `known` costs are not fitted. */
+/** `known` costs are not fitted. */
 function fitPart(
   points: readonly { readonly work: Units; readonly cores: number }[],
   known: Units = {},
 ): Units {
-  const weights = points.map(({ cores }) => 1 / Math.max(cores, CORES_MIN));
-  const weighted = (of: (point: (typeof points)[number]) => number): number[] =>
-    points.map((point, i) => of(point) * (weights[i] ?? 0));
-  const columns = UNITS.map((unit) => {
-    const values = weighted(({ work }) => (work[unit] ?? 0) / 1e6);
-    return { unit, values, square: dot(values, values), us: 0 };
-  }).filter(({ unit, square }) => square > 0 && known[unit] === undefined);
-  const left = weighted(({ work, cores }) => cores - computeCores(work, known));
+  const units = UNITS.filter(
+    (unit) => known[unit] === undefined && points.some(({ work }) => (work[unit] ?? 0) > 0),
+  );
+  const fitted = fitNonNegative(
+    units.map((unit) => points.map(({ work }) => (work[unit] ?? 0) / 1e6)),
+    points.map(({ cores }) => cores),
+    points.map(({ work }) => computeCores(work, known)),
+  );
+  return { ...Object.fromEntries(units.map((unit, i) => [unit, fitted[i]])), ...known };
+}
+
+/**
+ * Non-negative least squares: optimizes each cost in turn while holding the others fixed. For each run, `effects` has the
+ * cores that 1 µs of each cost adds, and `known` the cores that other costs explain.
+ */
+export function fitNonNegative(
+  effects: readonly (readonly number[])[],
+  measured: readonly number[],
+  known: readonly number[],
+): number[] {
+  const weigh = (value: number, i: number): number => value / Math.max(measured[i] ?? 0, CORES_MIN);
+  const columns = effects.map((effect) => {
+    const values = effect.map(weigh);
+    return { values, square: dot(values, values) || Infinity, us: 0 };
+  });
+  const left = measured.map((cores, i) => weigh(cores - (known[i] ?? 0), i));
   for (let round = 0; round < ROUNDS; round++)
     for (const column of columns) {
       const step = Math.max(-column.us, dot(column.values, left) / column.square);
@@ -153,8 +176,7 @@ function fitPart(
       for (let i = 0; i < left.length; i++)
         left[i] = (left[i] ?? 0) - step * (column.values[i] ?? 0);
     }
-  const fitted = columns.map(({ unit, us }) => [unit, roundSignificant(us)] as const);
-  return { ...Object.fromEntries(fitted), ...known };
+  return columns.map(({ us }) => roundSignificant(us));
 }
 
 function dot(one: readonly number[], other: readonly number[]): number {

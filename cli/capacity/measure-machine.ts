@@ -5,6 +5,7 @@
 import { readFileSync, statfsSync } from 'node:fs';
 import { toDiskSpace } from '../../core/disk-space.ts';
 import { describeMachine } from './calibration.ts';
+import { getConnectionBytes, readBundledCosts } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import {
   LOG_BYTES,
@@ -155,7 +156,8 @@ export function computeCapacity(
 ): MachineCapacity {
   const sustained = tried.findLast(({ used }) => used <= 1) ?? null;
   const { onlineShare } = habits;
-  const onlineBytes = (SIZES.connectionBytes + SIZES.routeBytes) / UTILIZATION_MAX;
+  const onlineBytes =
+    (getConnectionBytes(readBundledCosts(), true) + SIZES.routeBytes) / UTILIZATION_MAX;
   const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * UTILIZATION_MAX;
   const each: readonly (readonly [MachineLimit, number])[] = [
     [

@@ -16,7 +16,13 @@ import {
   type ScaleStep,
 } from '../../platform/config/scale-settings.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
-import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
+import {
+  computeCores,
+  getConnectionBytes,
+  maxIterationMs,
+  countWaits,
+  type Costs,
+} from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import { computeLeaseCores } from './lease-work.ts';
 import { NATS_SLAB_US, computeLinkBytes, computeLinkCores } from './link-overhead.ts';
@@ -24,6 +30,7 @@ import {
   LOG_BYTES,
   SIZES,
   UTILIZATION_MAX,
+  getMergedShare,
   peakRatePerUser,
   storedBytesPerUser,
   type UsageProfile,
@@ -34,7 +41,7 @@ import {
   type ServiceCores,
   type ServiceMachines,
 } from './service-machines.ts';
-import { computeSessionCores, countSessionRows } from './session-work.ts';
+import { computeSessionCores, countRefreshes, countSessionRows } from './session-work.ts';
 import { computeStandbyCores } from './standby-work.ts';
 import { SIMULATED_NODES_MAX } from './simulated-counts.ts';
 import {
@@ -44,6 +51,7 @@ import {
   type Topology,
   type Traffic,
 } from './traffic.ts';
+import { computeUserCores } from './user-work.ts';
 import {
   PARTS,
   THREADS,
@@ -77,6 +85,8 @@ export interface PlanRequest extends PushUsage {
   readonly replicas: number;
   /** Per online user. */
   readonly reconnectsPerHour: number;
+  /** Whether the nodes terminate the clients' TLS. */
+  readonly hasTls: boolean;
   /** The size of the PostgreSQL server. */
   readonly databaseCoresMax: number;
   /** The rows per second that the PostgreSQL server can write. */
@@ -105,7 +115,9 @@ export type Limit =
   | 'rows'
   | 'disk';
 
-export interface Plan extends Topology, Required<Demand> {
+export interface Plan
+  extends Topology,
+    Required<Omit<Demand, 'opensPerSecond' | 'refreshesPerSecond'>> {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
@@ -123,7 +135,7 @@ export interface Plan extends Topology, Required<Demand> {
   readonly usersMax: number;
   /** The message rate at which a thread or the CPU is saturated on at least one node, with no headroom. */
   readonly messagesPerSecondMax: number;
-  /** End-to-end latency. Null if messages arrive faster than they can be processed. */
+  /** End-to-end latency, without garbage collection and disk stalls. Null if messages arrive faster than they can be processed. */
   readonly p99Ms: number | null;
   /** Average per node. */
   readonly nodeCores: number;
@@ -154,6 +166,9 @@ export const DEFAULT_CLUSTER: Omit<PlanRequest, 'users' | 'habits' | 'nodes' | '
     databaseRowsMax: 100_000,
     pushDevices: 1,
     notifiedShare: 0.2,
+    openedShare: 0.5,
+    webPushShare: 0.5,
+    hasTls: true,
   };
 /** A message waits for about eight batches on its way, so a longer window cannot deliver it within 100 ms. */
 const PLANNED_GATHER_MS_MAX = 12.5;
@@ -251,7 +266,8 @@ function computePlan(request: PlanRequest, nodes: number): Plan {
   const shards = Math.min(SHARDS_MAX, Math.max(CONFIG_TABLE.shards.default, even));
   const replicas = Math.min(nodes, question.replicas);
   const shape = { nodes, shards: question.shards ?? shards, replicas };
-  const traffic = computeTraffic(shape, habits, question.gatewayThreads);
+  const mergedShare = getMergedShare(habits.marks) * (1 - question.notifiedShare);
+  const traffic = computeTraffic(shape, { ...habits, mergedShare }, question.gatewayThreads);
   const loadWith = (count: number): Load => computeLoad(question, traffic, count);
   const { demand, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(findLargest((count) => findBottleneck(loadWith(count).used)[1] <= 1));
@@ -260,7 +276,7 @@ function computePlan(request: PlanRequest, nodes: number): Plan {
     computeCoreUsage(
       question,
       traffic,
-      { ...demand, ...toRates(question, messagesPerSecond) },
+      toDemand(question, messagesPerSecond, demand.connections),
       gatherMsMax,
     ).busyShare <= 1;
   const longerMs = estimateIterationMs(question, traffic, demand);
@@ -332,11 +348,7 @@ interface Load {
 function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
-  const demand = {
-    ...toRates(question, users * peakRatePerUser(habits)),
-    connections,
-    reconnectsPerSecond: (connections * question.reconnectsPerHour) / 3600,
-  };
+  const demand = toDemand(question, users * peakRatePerUser(habits), connections);
   // A lightly loaded node uses its spare capacity to process smaller batches. That capacity becomes available again
   // under load, so we do not count it as used.
   const gatherMs = Math.min(
@@ -352,7 +364,8 @@ function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Lo
     computeLinkBytes(traffic) +
     (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
     cores.pushThreads * SIZES.pushThreadBytes +
-    (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
+    (connectionsEach * getConnectionBytes(question.costs, question.hasTls) + routeBytes) /
+      UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.groups.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
   const rowWrites = countRowWrites({ ...question, users }, traffic.shape, demand);
@@ -392,16 +405,40 @@ function countRowWrites(question: NodeRequest, shape: Topology, demand: Required
   );
 }
 
-function toRates(
-  { habits, pushDevices, notifiedShare }: PlanRequest,
+function toDemand(
+  question: NodeRequest,
   messagesPerSecond: number,
-): Record<'messagesPerSecond' | 'pushesPerSecond' | 'notificationsPerSecond', number> {
-  const pushesPerSecond = messagesPerSecond * countRecipients(habits) * pushDevices;
+  connections: number,
+): Required<Demand> {
+  const { habits, pushDevices, notifiedShare, openedShare, reconnectsPerHour, steps } = question;
+  const recipients = messagesPerSecond * countRecipients(habits);
+  const opensPerSecond = recipients * Math.min(1, pushDevices) * notifiedShare * openedShare;
   return {
     messagesPerSecond,
-    pushesPerSecond,
-    notificationsPerSecond: pushesPerSecond * notifiedShare,
+    connections,
+    opensPerSecond,
+    reconnectsPerSecond: (connections * reconnectsPerHour) / 3600 + opensPerSecond,
+    // An offline user's access token has usually expired.
+    refreshesPerSecond: countRefreshes(connections, steps) + opensPerSecond,
+    pushesPerSecond: recipients * pushDevices,
+    notificationsPerSecond: recipients * pushDevices * notifiedShare,
   };
+}
+
+/** Returns the cores of a standalone server with spare capacity. `main` includes `pushWorker`. */
+export function estimateSingleNode(
+  request: PlanRequest,
+  demand: Demand,
+): Record<Part | 'pushWorker', number> {
+  const question = { ...toNodeRequest(request, 1), pushThreads: 0 };
+  const shape = { nodes: 1, shards: CONFIG_TABLE.shards.default, replicas: 1 };
+  const { most } = computeCoreUsage(
+    question,
+    computeTraffic(shape, request.habits),
+    demand,
+    request.costs.gatherMs,
+  );
+  return { ...most, pushWorker: computePushLoad(question, demand, 1).workerCores };
 }
 
 interface CoreUsage {
@@ -440,7 +477,8 @@ function computeCoreUsage(
     ? computeStandbyCores(demand, shape.nodes)
     : { database: push.lookupCores / shape.nodes };
   const search = computeSearchCores(question, shape, demand);
-  const sessions = computeSessionCores(costs, traffic, demand, steps);
+  const sessions = computeSessionCores(costs, traffic, demand);
+  const users = computeUserCores(costs.users, traffic, demand, question.hasTls);
   // In a single-node deployment, the database runs on the same machine.
   const own = PARTS.filter((part) => part !== 'database' || shape.nodes === 1);
   const nodes = computeWork(traffic, demand, gatherMs, groups).map((work, i) => {
@@ -451,7 +489,7 @@ function computeCoreUsage(
       return (
         computeCores(work[part], costs.unitUs[part]) +
         search[part] +
-        share * sessions[part] +
+        share * (sessions[part] + users[part]) +
         // Push workers divide whole shards among themselves, as leaders do.
         (part === 'main' ? led * (push.cores.main + onMain) : share * push.cores[part]) +
         (links[part] ?? 0) +

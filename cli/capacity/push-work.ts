@@ -1,6 +1,7 @@
 /** The CPU time and writes that push notifications cause in the whole cluster. */
 import type { ScaleStep } from '../../platform/config/scale-settings.ts';
 import type { Costs } from './costs.ts';
+import { countBatches } from './link-work.ts';
 import { mapParts, type Demand, type Part } from './work.ts';
 
 /** PostgreSQL's CPU time per row, measured on version 0.3.0. */
@@ -10,6 +11,10 @@ const ROWS = { perNotified: 2, perOutcome: 0.02, perRound: 2, perWorkerMax: 8 } 
 /** Per user, from `node tests/redis/bench.ts`. */
 const WORKER_US = { lookup: 23, save: 105, remove: 116 } as const;
 const REDIS_US = { lookup: 6, save: 78, remove: 104 } as const;
+/** The time that a request to APNs or FCM saves over Web Push, which encrypts each payload. Measured with FCM on 0.5.0. */
+const ENCRYPTION_US = 390;
+/** A busy push worker has about four rounds a second. */
+export const PUSH_ROUND_MS = 250;
 /** A user with one unread conversation. */
 export const REDIS_USER_BYTES: number = 330 + 170;
 
@@ -18,6 +23,12 @@ export interface PushUsage {
   readonly pushDevices: number;
   /** The share of recipients who get a notification, because they do not read the message in time. */
   readonly notifiedShare: number;
+  /** The share of notified recipients who connect because of the notification. */
+  readonly openedShare: number;
+  /** The share of devices that use Web Push. The others use APNs or FCM. */
+  readonly webPushShare: number;
+  /** The share of notified recipients who ever read the message. The default is 1. */
+  readonly laterReadShare?: number;
 }
 
 interface PushLoad {
@@ -44,10 +55,17 @@ export function computePushLoad(
   const us = mapParts((part) => notificationsPerSecond * sent.us[part] + skips * skipped.us[part]);
   // A trial measures PostgreSQL as a whole. All but the write of a notification is assumed to be its device lookup.
   const lookupUs = notificationsPerSecond * Math.max(0, sent.us.database - ROW_US);
-  let workerUs = notificationsPerSecond * (sent.workerUs ?? 0) + skips * (skipped.workerUs ?? 0);
-  // A trial's notified users never read. A worker's time to remove a count was measured only with Redis.
-  workerUs += notified * WORKER_US.remove;
-  us.database += notified * ROW_US - lookupUs;
+  const { workerUs: webPushUs = 0 } = sent;
+  const sentUs = webPushUs - (1 - request.webPushShare) * Math.min(webPushUs, ENCRYPTION_US);
+  const rounds =
+    nodes * countBatches(Math.min(messagesPerSecond, recipients) / nodes, PUSH_ROUND_MS);
+  const { pushRoundUs } = request.costs.users;
+  let workerUs =
+    notificationsPerSecond * sentUs + skips * (skipped.workerUs ?? 0) + rounds * pushRoundUs.worker;
+  // A calibration's notified users never read. A worker's time to remove a count was measured only with Redis.
+  const reads = notified * (request.laterReadShare ?? 1);
+  workerUs += reads * WORKER_US.remove;
+  us.database += reads * ROW_US + rounds * pushRoundUs.database - lookupUs;
   let rows =
     notified * ROWS.perNotified +
     notificationsPerSecond * ROWS.perOutcome +

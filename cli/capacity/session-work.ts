@@ -10,7 +10,7 @@ import { countResumes, mapParts, type Demand, type Part } from './work.ts';
 const DEVICE_STEPS = 24;
 
 /** Clients refresh a token when the server warns them that it will expire. */
-function countRefreshes({ connections }: Demand, steps: readonly ScaleStep[]): number {
+export function countRefreshes(connections: number, steps: readonly ScaleStep[]): number {
   const ttlMs = steps.includes('accounts')
     ? ACCOUNT_WRITES_MS
     : CONFIG_TABLE.accessTokenTtlMs.default;
@@ -23,13 +23,19 @@ export function countSessionRows(
   users: number,
   steps: readonly ScaleStep[],
 ): number {
-  const { connections, reconnectsPerSecond = 0 } = demand;
+  const {
+    connections,
+    reconnectsPerSecond = 0,
+    refreshesPerSecond = 0,
+    opensPerSecond = 0,
+  } = demand;
+  const seenUsers = Math.min(users, connections + (opensPerSecond * ACCOUNT_WRITES_MS) / 1000);
   const countDue = (perStep: number): number =>
     Math.min(
       reconnectsPerSecond,
       steps.includes('accounts') ? (perStep * 1000) / ACCOUNT_WRITES_MS : Infinity,
     );
-  return countRefreshes(demand, steps) + countDue(connections) + countDue(users / DEVICE_STEPS);
+  return refreshesPerSecond + countDue(seenUsers) + countDue(users / DEVICE_STEPS);
 }
 
 /** Returns the cores that the whole cluster uses. */
@@ -37,9 +43,8 @@ export function computeSessionCores(
   { sessionUs, unitUs }: Costs,
   { reconnectRecords, measuredReconnectRecords }: Traffic,
   demand: Demand,
-  steps: readonly ScaleStep[],
 ): Record<Part, number> {
-  const { reconnectsPerSecond = 0 } = demand;
+  const { reconnectsPerSecond = 0, refreshesPerSecond = 0 } = demand;
   const { reconnect, refresh } = sessionUs;
   const resumes = countResumes(demand);
   // A larger cluster reads the same conversations with more records. Each record is priced like a message at a gateway.
@@ -54,7 +59,7 @@ export function computeSessionCores(
     // A refresh never reaches a store, so the time measured there is idle time.
     if (part === 'store') return (resumes * storeUs) / 1e6;
     const recordsUs = part === 'gateway' ? gatewayRecords * recordUs : 0;
-    const refreshUs = countRefreshes(demand, steps) * refresh[part];
+    const refreshUs = refreshesPerSecond * refresh[part];
     return (reconnectsPerSecond * reconnect[part] + refreshUs + recordsUs) / 1e6;
   });
 }

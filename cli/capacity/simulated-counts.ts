@@ -7,7 +7,7 @@ export interface SimulatedCounts {
   readonly nodes: number;
   /** Records that carry one message to gateways. */
   readonly rowRecords: number;
-  /** Records between gateways and stores for one message's markers and receipts. */
+  /** Records between gateways and stores for one message's markers and receipts, if no read replaces a delivery marker. */
   readonly markerRecords: number;
   /** Records for one disconnect and resume, without Raft rounds and the polls of its watchers. */
   readonly reconnectRecords: number;

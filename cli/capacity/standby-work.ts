@@ -1,6 +1,7 @@
 /** The overhead of reading from PostgreSQL standbys. The costs are assumptions, based on one run on a busy machine. */
 import { getPositionIntervalMs } from '../../platform/database/wal-position.ts';
 import { countBatches } from './link-work.ts';
+import { PUSH_ROUND_MS } from './push-work.ts';
 import type { Demand } from './work.ts';
 
 /** Per query for the primary's WAL position. */
@@ -9,8 +10,8 @@ const POSITION_US = 370;
 const STATEMENT_US = { standby: 900, main: 1300 } as const;
 /** Revocations, contacts and profiles. */
 const POLLS_PER_SECOND = 3;
-/** A busy push worker has about four rounds a second. Each reads recipients and blocks. */
-const PUSH_ROUND = { ms: 250, statements: 2 } as const;
+/** A push round reads recipients and blocks. */
+const PUSH_ROUND_STATEMENTS = 2;
 
 /** Returns the cores that one node's reads use. `database` is the primary. */
 export function computeStandbyCores(
@@ -20,7 +21,7 @@ export function computeStandbyCores(
   const positionMs = getPositionIntervalMs(nodes);
   const statements =
     POLLS_PER_SECOND +
-    PUSH_ROUND.statements * countBatches(notificationsPerSecond / nodes, PUSH_ROUND.ms) +
+    PUSH_ROUND_STATEMENTS * countBatches(notificationsPerSecond / nodes, PUSH_ROUND_MS) +
     // Each connect needs presence settings, which are read one batch at a time.
     countBatches(reconnectsPerSecond / nodes, positionMs);
   return {

@@ -36,7 +36,7 @@ export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
   readonly groups: readonly StoreGroup[];
   /** Connections that receive a message, including the sender's. */
   readonly deliveries: number;
-  /** Markers per message. */
+  /** Markers per message that reach the log. */
   readonly marks: number;
   /** The records of a reconnect in the cluster on which its CPU time is measured. */
   readonly measuredReconnectRecords: number;
@@ -63,7 +63,7 @@ export function computeTraffic(
     stores,
     groups: groupStores(stores),
     deliveries,
-    marks: (deliveries - 1) * mix.marks,
+    marks: (deliveries - 1) * mix.marks - countMerged(mix),
     rowRecords:
       (counts.rowRecords * countGateways(mix, shape.nodes * gatewayThreads)) /
       countGateways(DEFAULT_USAGE, nodes),
@@ -83,8 +83,15 @@ function countGateways({ groupShare, groupMembers }: MessageMix, nodes: number):
 }
 
 /** A marker travels to the leader and back to its author. In a direct conversation, it also reaches the peer. */
-function countMarkerHops({ groupShare, groupMembers, marks }: MessageMix): number {
-  return marks * (3 * (1 - groupShare) + 2 * groupShare * (groupMembers - 1));
+export function countMarkerHops(mix: MessageMix): number {
+  const { groupShare, groupMembers, marks } = mix;
+  return (
+    marks * (3 * (1 - groupShare) + 2 * groupShare * (groupMembers - 1)) - 2 * countMerged(mix)
+  );
+}
+
+function countMerged({ groupShare, groupMembers, mergedShare = 0 }: MessageMix): number {
+  return mergedShare * groupShare * (groupMembers - 1);
 }
 
 function groupStores(stores: readonly StoreShares[]): readonly StoreGroup[] {

@@ -1,7 +1,7 @@
 /** Simulates users messaging each other on the trial nodes, and measures the resources used. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { roundSignificant, type Run } from './fit.ts';
-import { TRIAL_MESSAGE_BYTES, type MessageMix } from './usage-profile.ts';
+import { getMergedShare, TRIAL_MESSAGE_BYTES, type MessageMix } from './usage-profile.ts';
 import { TrialDevice, trialError, type ReceivedMessage } from './trial-device.ts';
 import {
   TrialNodes,
@@ -169,7 +169,7 @@ export class Trial {
     const delaysMs = Float64Array.from(this.#delaysMs).sort();
     return {
       shape,
-      mix: { ...step, groupMembers: this.#groupMembers },
+      mix: { ...step, groupMembers: this.#groupMembers, mergedShare: getMergedShare(step.marks) },
       connections: TRIAL_USERS,
       messagesPerSecond: Math.round((after.acknowledged - before.acknowledged) / tookSeconds),
       isPaced: messagesPerSecond < Infinity && this.#rejection === '',

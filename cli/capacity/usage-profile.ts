@@ -8,6 +8,8 @@ export interface MessageMix {
   readonly groupMembers: number;
   /** The number of markers that a recipient sends per message (2 = delivered, then read). */
   readonly marks: number;
+  /** The share of a group's recipients whose read replaces their delivery marker. Absent in runs before 0.6.0. */
+  readonly mergedShare?: number;
 }
 
 export interface UsageProfile extends MessageMix {
@@ -40,12 +42,11 @@ export const UTILIZATION_MAX = 0.7;
 
 /** Sizes that cannot be measured in a short trial run. */
 export const SIZES = {
-  /** The memory usage of a node under load, excluding connections. */
+  /** The memory to provision for a node at full load, excluding connections. */
   nodeBytes: 1.5e9,
   /** Each gateway thread after the first. */
   gatewayThreadBytes: 60e6,
   pushThreadBytes: 100e6,
-  connectionBytes: 6000,
   /** The size of one online user's route in each store that holds it. */
   routeBytes: 600,
   /** V8's heap limit per thread. */
@@ -60,6 +61,11 @@ export const LOG_BYTES: number = GIB + 256 * MIB;
 export const TRIAL_MESSAGE_BYTES: number = KIB;
 
 const DAY_SECONDS = 86_400;
+
+/** Returns `mergedShare` for recipients who read at once, if they read at all. */
+export function getMergedShare(marks: number): number {
+  return Math.max(0, marks - 1);
+}
 
 /** The number of messages per second that each user contributes at peak. */
 export function peakRatePerUser({ messagesEach, peak }: UsageProfile): number {

@@ -61,6 +61,9 @@ export interface Demand {
   readonly messagesPerSecond: number;
   readonly connections: number;
   readonly reconnectsPerSecond?: number;
+  /** The reconnects of offline users who open a notification. */
+  readonly opensPerSecond?: number;
+  readonly refreshesPerSecond?: number;
   /** Each message counts once for every push device of its recipients. */
   readonly pushesPerSecond?: number;
   /** The pushes that are sent. */
@@ -161,9 +164,9 @@ function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const presenceMarks = reports * PRESENCE_MARKS;
   const units = {
     seconds: threads,
-    turns: threads * countBatches((records + pings) / threads, gatherMs),
+    turns: threads * countBatches(records / threads, gatherMs),
     slabs: sumBy(groups, ({ led, count }) => count * countSlabsWith(led)),
-    // Sync tokens, pings and pongs were not measured. They are priced like a message, a delivery and a marker.
+    // Sync tokens, pings and pongs are priced like a message, a delivery and a marker. user-work.ts adds the remainder.
     messages: rate + rows + syncTokens,
     deliveries: rate * traffic.deliveries + pings,
     marks: rate * traffic.markerRecords + pings + presenceMarks,

@@ -1,6 +1,8 @@
 /** Converts simulation results to the counts of `parley capacity`. */
 import { roundSignificant } from '../../cli/capacity/fit.ts';
 import { SIMULATED_NODES_MAX, type SimulatedCounts } from '../../cli/capacity/simulated-counts.ts';
+import { countMarkerHops } from '../../cli/capacity/traffic.ts';
+import { getMergedShare } from '../../cli/capacity/usage-profile.ts';
 import { sumBy } from '../../cli/capacity/work.ts';
 import type { Cost } from './scale-meter.ts';
 import type { ScaleResult } from './scale-world.ts';
@@ -16,11 +18,14 @@ export function toSimulatedCounts(result: ScaleResult): SimulatedCounts {
   const usersPerNode = Math.max(options.usersPerNode, options.groupMembers / options.nodes);
   // A notice causes a query and its result. The model counts those itself, because changes share them under load.
   const notices = count(resume, ['presenceChanged']) + count(presence, ['presenceChanged']);
+  // Simulated recipients read at once.
+  const mergedHops = countMarkerHops({ ...options, mergedShare: getMergedShare(options.marks) });
+  const unmergedRatio = countMarkerHops(options) / mergedHops || 1;
   return {
     nodes: options.nodes,
     rowRecords: count(message, ['row']),
     // One command is the message itself.
-    markerRecords: roundSignificant(count(message, ['command', 'receipts']) - 1),
+    markerRecords: roundSignificant((count(message, ['command', 'receipts']) - 1) * unmergedRatio),
     // Under load, many reads share one Raft round.
     reconnectRecords: roundSignificant(
       resume.records - count(resume, ['raft']) + presence.records - 3 * notices,

@@ -3,40 +3,20 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { WORKLOADS } from '../../bench/sizing-workloads.ts';
-import { getBundledCostsPath } from '../../cli/capacity/costs.ts';
-import type { Runs } from '../../cli/capacity/fit.ts';
+import { readBundledCosts } from '../../cli/capacity/costs.ts';
 import { DEFAULT_CLUSTER } from '../../cli/capacity/plan.ts';
 import { computeTraffic } from '../../cli/capacity/traffic.ts';
 import { peakRatePerUser } from '../../cli/capacity/usage-profile.ts';
-import { mapParts } from '../../cli/capacity/work.ts';
 import { simulateScale } from './scale-world.ts';
-import { CHART_FILE, GUIDE_FILE, LOADS, renderGuide } from './sizing-guide.ts';
+import { GUIDE_FILE, LOADS, renderGuide } from './sizing-guide.ts';
 import { toSimulatedCounts } from './sizing-table.ts';
 
 describe('the sizing model', () => {
-  const guide = readFileSync(GUIDE_FILE, 'utf8');
-  const measured = JSON.parse(readFileSync(getBundledCostsPath(), 'utf8')) as Runs;
-
-  it('matches the guide and its chart (run `npm run sizing -- --keep-counts` if it does not)', () => {
-    const emptied = guide.replaceAll(/^\| \d+ [|†].*\n/gm, '');
+  it('matches the guide (run `npm run sizing -- --keep-counts` if it does not)', () => {
+    const guide = readFileSync(GUIDE_FILE, 'utf8');
+    const emptied = guide.replaceAll(/^\| Chat \| \d+ [|†].*\n/gm, '');
     assert.notEqual(emptied, guide);
-    assert.deepEqual(renderGuide(emptied, measured), {
-      guide,
-      chart: readFileSync(CHART_FILE, 'utf8'),
-    });
-  });
-
-  it('derives the verdict on 500,000 messages per second from the costs', () => {
-    const render = (factor: number): string => {
-      const runs = measured.runs.map((run) => ({
-        ...run,
-        cores: mapParts((part) => run.cores[part] * factor),
-      }));
-      const linkUs = { storeSlab: factor, gatewaySlab: factor, call: factor };
-      return renderGuide(guide, { ...measured, linkUs, runs }, [1, 32]).guide;
-    };
-    assert.match(render(0.02), /\*\*Backend: \d+ machines reach 500,000/);
-    assert.match(render(5), /\*\*Backend: no size reaches 500,000/);
+    assert.equal(renderGuide(emptied, readBundledCosts()), guide);
   });
 
   it('predicts the counts of a cluster size and message mix that are not in its table', async () => {

@@ -14,8 +14,9 @@ import {
   readSimulatedCounts,
   type SimulatedCounts,
 } from '../../cli/capacity/simulated-counts.ts';
+import { fitSustained, type SustainedRuns } from '../../cli/capacity/sustained-fit.ts';
 import { simulateScale, type ScaleResult } from './scale-world.ts';
-import { CHART_FILE, GUIDE_FILE, renderGuide } from './sizing-guide.ts';
+import { GUIDE_FILE, renderGuide } from './sizing-guide.ts';
 import { TABLE_SIZES, toSimulatedCounts } from './sizing-table.ts';
 
 const { values } = parseArgs({
@@ -36,11 +37,13 @@ for (const nodes of TABLE_SIZES) {
 writeJson(COUNTS_FILE, table);
 
 // The cost of a record depends on how many records the measured runs had.
-const runs = JSON.parse(readFileSync(getBundledCostsPath(), 'utf8')) as Runs;
-writeJson(getBundledCostsPath(), { ...runs, ...fitCosts(runs) });
+const runs = JSON.parse(readFileSync(getBundledCostsPath(), 'utf8')) as Runs & {
+  sustained: SustainedRuns;
+};
+const costs = fitSustained(fitCosts(runs), runs.sustained);
+writeJson(getBundledCostsPath(), { ...runs, ...costs });
 
-const { guide, chart } = renderGuide(readFileSync(GUIDE_FILE, 'utf8'), runs);
-writeFileSync(CHART_FILE, chart);
+const guide = renderGuide(readFileSync(GUIDE_FILE, 'utf8'), costs);
 writeFileSync(GUIDE_FILE, guide);
 process.stdout.write(`\n${/^## Cluster sizes[\s\S]*?(?=^## )/m.exec(guide)?.[0] ?? ''}`);
 

@@ -1,0 +1,163 @@
+/** `sustained --save-costs`: varies one part of the workload at a time, and fits the capacity model to the results. */
+import { accessSync, constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describeMachine } from '../../cli/capacity/calibration.ts';
+import { getBundledCostsPath, parseCosts } from '../../cli/capacity/costs.ts';
+import { fitSustained, predictCores, type Phase } from '../../cli/capacity/sustained-fit.ts';
+import { decodeTextFile } from '../../core/decode-text.ts';
+import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
+import { divideMemory } from '../../platform/config/memory-budget.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
+import type { Report } from '../options.ts';
+import { COMMUNITY_USERS } from './dataset.ts';
+import { measureMemory, SETTLE_MS, withNode, type Run, type SustainedOptions } from './node.ts';
+import { addTotal, computeIncrease, takeSample, toThreeDigits } from './samples.ts';
+import { getChatRates, MIXES, type Mix, type Rates } from './workload.ts';
+
+/** Multiplies the rates of the chat workload. */
+interface Step extends Partial<Omit<Rates, 'searches'>> {
+  readonly mix?: Mix;
+  readonly seconds?: number;
+}
+
+interface NodeResult {
+  readonly phases: readonly Phase[];
+  readonly connectionBytes: number;
+  readonly rssBytes: number;
+}
+
+/** Each kind of work then has one thread. */
+const SETTINGS = { PARLEY_GATEWAY_THREADS: '1', PARLEY_PUSH_THREADS: '1' };
+const STEP_SECONDS = 10;
+/** The steps that determine an idle user's cost cover one ping of every user. */
+const PING_SECONDS = CONFIG_TABLE.pingIntervalMs.default / 1000;
+const WARM_UP: Step = { messages: 2, reconnects: 5, refreshes: 3, seconds: 25 };
+const IDLE: Step = { messages: 0, reconnects: 0, refreshes: 0, seconds: PING_SECONDS };
+const RECONNECTS: Step = { reconnects: 15 };
+const DIRECTS: Step = { messages: 5, mix: MIXES.onlineDirects };
+const BUSY: Step = { messages: 3 };
+const STEPS: readonly Step[] = [
+  { refreshes: 12 },
+  RECONNECTS,
+  DIRECTS,
+  { messages: 3, mix: MIXES.offlineDirects },
+  BUSY,
+  { seconds: PING_SECONDS },
+  IDLE,
+];
+/** TLS costs only the gateway, and search only the other threads, so one more node isolates both. */
+const TLS_STEPS: readonly Step[] = [RECONNECTS, DIRECTS, BUSY, IDLE];
+
+/** Keeps the file's costs of batches, replication and Links, which one node with spare capacity cannot show. */
+export async function saveCosts(options: SustainedOptions, file: string): Promise<Report> {
+  accessSync(dirname(file), constants.W_OK);
+  const text = decodeTextFile(readFileSync(existsSync(file) ? file : getBundledCostsPath()));
+  const trial = parseCosts(text, file);
+  const plain = await withNode(options, SETTINGS, (run) => measureNode(run, STEPS));
+  const users = COMMUNITY_USERS * Math.ceil(options.users / COMMUNITY_USERS / 2);
+  const secure = await withNode(
+    { ...options, users, tls: true },
+    { ...SETTINGS, PARLEY_FEATURES_OFF: 'search' },
+    (run) => measureNode(run, TLS_STEPS),
+  );
+  const bytes = {
+    node: Math.max(0, plain.rssBytes - options.users * plain.connectionBytes),
+    connection: plain.connectionBytes,
+    tls: Math.max(0, secure.connectionBytes - plain.connectionBytes),
+  };
+  const sustained = {
+    machine: describeMachine(),
+    bytes,
+    phases: [...plain.phases, ...secure.phases],
+  };
+  const costs = fitSustained(trial, sustained);
+  writeFileSync(
+    file,
+    `${JSON.stringify({ ...(JSON.parse(text) as object), ...costs, sustained }, undefined, 2)}\n`,
+  );
+  const fittedToMeasured = sustained.phases.map((phase) =>
+    toThreeDigits(addTotal(predictCores(costs, phase)).total / addTotal(phase.cores).total),
+  );
+  return { bytes, fittedToMeasured };
+}
+
+async function measureNode(run: Run, steps: readonly Step[]): Promise<NodeResult> {
+  const { workload, options } = run;
+  // The first connects also add fixed memory, such as compiled code.
+  const firstUsers = options.users / 4;
+  await workload.connect(firstUsers);
+  const first = await measureMemory(run, 'first');
+  await workload.connect();
+  const connected = await measureMemory(run, 'connected');
+  await measurePhase(run, WARM_UP);
+  const phases: Phase[] = [];
+  for (const step of steps) phases.push(await measurePhase(run, step));
+  const rssBytes = 1e6 * Math.max(...phases.map(({ rssMb }) => rssMb));
+  const lost = await workload.finish();
+  // Under load, a heap grows by this share between full collections.
+  const { heapGrowthPercent } = divideMemory({
+    memoryBytes: getPoolSizes().memoryBudgetBytes,
+    flushBytesMax: 0,
+    stateCacheBytes: 0,
+    residentBytesMax: 0,
+  });
+  const heapBytes = addTotal(computeIncrease(first.heaps, connected.heaps)).total;
+  const addedBytes = connected.rssBytes - first.rssBytes + (heapBytes * heapGrowthPercent) / 100;
+  const memory = {
+    connectionBytes: Math.round(addedBytes / (options.users - firstUsers)),
+    rssBytes,
+  };
+  process.stderr.write(
+    `${JSON.stringify({ ...memory, heapBytes, lost, counts: workload.counts })}\n`,
+  );
+  if (lost > 0 || Object.keys(workload.failures).length > 0)
+    process.stderr.write(
+      `The costs are unreliable. Use an idle machine or fewer users. Failures: ${JSON.stringify(workload.failures)}\n`,
+    );
+  return { phases, ...memory };
+}
+
+async function measurePhase(
+  { server, workload, options: { users, tls } }: Run,
+  { mix = MIXES.chat, seconds = STEP_SECONDS, ...factors }: Step,
+): Promise<Phase> {
+  const usual = getChatRates(users);
+  const scale = (action: keyof typeof factors): number => usual[action] * (factors[action] ?? 1);
+  const searches = tls ? 0 : usual.searches * (factors.messages ?? 1);
+  workload.start(
+    {
+      messages: scale('messages'),
+      reconnects: scale('reconnects'),
+      refreshes: scale('refreshes'),
+      searches,
+    },
+    mix,
+  );
+  await sleep(SETTLE_MS);
+  const before = await takeSample(server);
+  const counts = { ...workload.counts };
+  workload.takeLatencies();
+  await sleep(seconds * 1000);
+  const after = await takeSample(server);
+  const tookSeconds = (after.atMs - before.atMs) / 1000;
+  const { messages, reconnects, refreshes, notifications } = computeIncrease(
+    counts,
+    workload.counts,
+    tookSeconds,
+  );
+  const phase = {
+    users,
+    hasSearch: !tls,
+    hasTls: tls,
+    hasPushThread: true,
+    ...mix,
+    perSecond: { messages, reconnects, refreshes, notifications },
+    cores: computeIncrease(before.cpuSeconds, after.cpuSeconds, tookSeconds),
+    p99Ms: toThreeDigits(workload.takeLatencies().quantileMs(0.99)),
+    rssMb: Math.round(after.rssBytes / 1e6),
+    searchLagSeconds: toThreeDigits(after.searchLagSeconds),
+  };
+  process.stderr.write(`${JSON.stringify(phase)}\n`);
+  return phase;
+}
