@@ -555,6 +555,22 @@ describe('the push notification worker', () => {
         );
       });
 
+  it('sends a superseded reply with sound if the timeline is read before any push arrives', async () => {
+    const special = { 2: { text: { body: 'reply' }, threadRoot: 1 } };
+    const [fixture, reader] = await sendOne({ readThrough: 1, threadRead: 0, special });
+    fixture.isAway = true;
+    for (let i = 0; i < 6; i++) fixture.write(reader);
+    await fixture.pass(1_000, [reader], 2);
+    await fixture.pass(1_000, [Object.assign(reader, { readThrough: 7 })]);
+    fixture.isAway = false;
+    await fixture.wait(60);
+    const audible = fixture.got.get(reader.device)?.filter(({ isQuiet }) => !isQuiet);
+    assert.deepEqual(
+      audible?.map(({ data }) => data['sequence']),
+      [2],
+    );
+  });
+
   it('records each outcome once while the in-flight list cannot be saved', async () => {
     const fixture = new Fixture(1, { workers: 1, hasCanary: true });
     const { unread, ledger, readers, time } = fixture;

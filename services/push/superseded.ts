@@ -5,7 +5,7 @@ import type { MemberUpdate } from './member-update.ts';
 import type { Delivery } from './push-tables.ts';
 import type { Superseded } from './unread-store.ts';
 
-/** A device keeps this many of the newest messages, and as many of the newest mentions. */
+/** A device keeps this many of the newest messages, and as many of the newest mentions and thread replies. */
 const KEPT_MAX = 3;
 
 export function addSuperseded(update: MemberUpdate, one: DecidedCandidate, by: number): void {
@@ -16,19 +16,20 @@ export function addSuperseded(update: MemberUpdate, one: DecidedCandidate, by: n
     .concat({ sequence, by, ...(one.isMention && { isMention: true }) })
     .sort((a, b) => b.sequence - a.sequence);
   const mentions = all.filter(({ isMention }) => isMention).slice(0, KEPT_MAX);
-  const kept = all.filter((other, i) => i < KEPT_MAX || mentions.includes(other));
+  const replies = all.filter((other) => isReply(update, other.sequence)).slice(0, KEPT_MAX);
+  const kept = [...new Set([...all.slice(0, KEPT_MAX), ...mentions, ...replies])];
   update.superseded = { ...update.superseded, [device]: kept };
 }
 
 /** Removes and returns the deliveries that the dropped retries had superseded. Also removes the messages that were read. */
 export function takeSuperseded(update: MemberUpdate, dropped: readonly Delivery[]): Delivery[] {
-  const { user, conversation, member, person, extras } = update;
+  const { user, conversation, member, person } = update;
   const taken: Delivery[] = [];
   const kept: Record<string, Superseded[]> = {};
   for (const { device } of person?.targets ?? [])
     for (const one of update.superseded[device] ?? []) {
       const { sequence, by } = one;
-      const isThreadOnly = extras.some((each) => each.sequence === sequence && each.isThreadOnly);
+      const isThreadOnly = isReply(update, sequence);
       if (!member || isReadOnScreen(sequence, isThreadOnly, { timeline: member.readThrough }))
         continue;
       const timeMs = dropped.find((each) => each.device === device && each.sequence === by)?.timeMs;
@@ -37,4 +38,8 @@ export function takeSuperseded(update: MemberUpdate, dropped: readonly Delivery[
     }
   update.superseded = kept;
   return taken;
+}
+
+function isReply({ extras }: MemberUpdate, sequence: number): boolean {
+  return extras.some((one) => one.sequence === sequence && one.isThreadOnly);
 }
