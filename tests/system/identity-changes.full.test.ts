@@ -52,6 +52,18 @@ describe('account changes since a transaction horizon', () => {
     }
   });
 
+  it('report a disabled account once, and keep the time by which a restore dates its profile', async () => {
+    const { userId, updateTimeMs } = (await fixture.signUp('ann')).user;
+    await fixture.stores.administration.setDisabled(userId, updateTimeMs + 60_000);
+    for (const sinceMs of [0, updateTimeMs + 1])
+      assert.deepEqual((await fixture.node.identity.listEventsSince(sinceMs)).profiles, [
+        { userId, updateTimeMs: updateTimeMs + 60_000 },
+      ]);
+    const statement = { name: 'test_profile_time', text: 'select updated_at from users' };
+    const [row] = await fixture.stores.database.query(statement, []);
+    assert.equal(Number(row?.['updated_at']), updateTimeMs);
+  });
+
   it('include a revocation that commits after a later transaction', async () => {
     const { identity } = fixture.node;
     await fixture.signUp('ann');

@@ -163,9 +163,10 @@ const ARE_MANY: Statement = {
   text: `select 1 from users offset ${OPENED_MAX} limit 1`,
   isRead: true,
 };
+/** Leaves `updated_at` unchanged, because a point-in-time restore would otherwise undo earlier profile edits. */
 const DISABLE: Statement = {
   name: 'admin_user_disable',
-  text: `update users set suspended_at = $2, updated_at = $2, version = version + 1
+  text: `update users set suspended_at = $2, version = version + 1
     where user_id = $1 and suspended_at is null returning user_id`,
 };
 const ENABLE: Statement = {
