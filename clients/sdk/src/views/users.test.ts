@@ -89,6 +89,28 @@ describe('people', () => {
     }
   });
 
+  it('shows a user whom a policy hid at first, and a change that the server does not report', async () => {
+    const host = new FakeHost();
+    const visible: object[] = [];
+    const call = () => Promise.resolve({ users: [...visible] });
+    const users = new UserStore({
+      store: { writeCache: () => Promise.resolve() } as unknown as ResilientStore,
+      host,
+      server: { isReady: () => true, call } as unknown as ServerCalls,
+      onScreen: () => [BO],
+      changed: () => undefined,
+    });
+    users.onOnline();
+    const user = users.get(BO);
+    await host.advance(500);
+    visible.push({ userId: BO, displayName: 'Bo' });
+    await host.advance(6 * REFRESH_MS);
+    assert.equal(user.get()?.displayName, 'Bo');
+    visible[0] = { userId: BO, displayName: 'Bo Lind' };
+    await host.advance(15 * 60_000);
+    assert.equal(user.get()?.displayName, 'Bo Lind');
+  });
+
   it('removes a status when it expires, also offline and from stored users', async () => {
     const host = new FakeHost();
     const users = new UserStore({

@@ -16,6 +16,10 @@ const BATCH_MS = 20;
  * this interval, so that frequent changes cost little. Users whose presence is watched are refetched at once.
  */
 export const REFRESH_MS = 10_000;
+/** Reports can be lost, and servers before 0.6.0 send none, so every user counts as changed after this many rounds. */
+const TRACKED_ROUNDS = 90;
+/** The server does not report when a user whom a policy hides becomes visible, so unknown users are requested sooner. */
+const UNKNOWN_ROUNDS = 6;
 const IDS_MAX = 200;
 /** For how many rounds a user counts as visible after a call to `get`, even if there are no subscribers. */
 const REFRESHES_AFTER_GET = 6;
@@ -75,6 +79,7 @@ export class UserStore implements People {
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
   #cancelExpiry: (() => void) | undefined;
+  #round = 0;
   #stopSignals: (() => void) | undefined;
 
   constructor(o: UserStoreOptions) {
@@ -270,6 +275,11 @@ export class UserStore implements People {
         // The next `get` fetches the user again if they have changed.
         this.#fresh.delete(id);
       }
+    this.#round += 1;
+    if (this.#round % TRACKED_ROUNDS === 0) this.#tracked.clear();
+    if (this.#round % UNKNOWN_ROUNDS === 0)
+      for (const id of this.#tracked)
+        if (this.#cells.get(id)?.get() === undefined) this.#tracked.delete(id);
     for (const id of ids) if (!this.#tracked.has(id)) this.#enqueue(id);
   }
 
