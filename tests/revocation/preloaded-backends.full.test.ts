@@ -50,7 +50,7 @@ describe('a backend that moves to another node during a database outage', () => 
       onDisabled: (userIds) => new BackendPreload(options).markDisabled(userIds),
     });
     await stores.start();
-    const { identity } = await fixture.bench.createNodeOnPool(stores);
+    const { identity, clock: writerClock } = await fixture.bench.createNodeOnPool(stores);
     const ana = (await identity.appUsers.upsert(0, new Map([['ana', {}]]))).get('ana');
     assert.ok(ana !== undefined && !(ana instanceof Error));
     const preload = new BackendPreload(options);
@@ -61,6 +61,7 @@ describe('a backend that moves to another node during a database outage', () => 
       options,
       stores,
       identity,
+      writerClock,
       preload,
       grace,
       ana: ana.userId,
@@ -95,6 +96,20 @@ describe('a backend that moves to another node during a database outage', () => 
       await assert.rejects(grace.checkUsers([ana], fail), WAIT);
       assert.deepEqual(await resolve(), [false, false, false]);
     });
+
+  it('cannot name a user whose conditional deletion the node has polled', async () => {
+    const { options, identity, writerClock, preload, ana } = await createNodes();
+    // As on a node without the setting, the deletion leaves no mark.
+    options.append = async () => false;
+    for (const clock of [options.clock, writerClock]) clock.advanceSync(600_000);
+    const grace = new BackendGrace({ ...options, preload, identity: () => identity });
+    await grace.poll();
+    assert.deepEqual(await grace.checkUsers([ana], fail), {});
+    await identity.appUsers.disableIf(0, 'ana', () => true);
+    await identity.appUsers.delete(ana, { messages: false });
+    await grace.poll();
+    await assert.rejects(grace.checkUsers([ana], fail), WAIT);
+  });
 
   it('cannot name a user who is unknown, or was disabled without a mark before the load', async () => {
     const { grace, preload, ana } = await createNodes();

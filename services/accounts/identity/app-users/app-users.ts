@@ -179,7 +179,9 @@ export class AppUsers {
     let isMatch = false;
     const users = await this.#options.stores.appUsers.update(application, [externalId], (user) => {
       isMatch = matches(user);
-      return isMatch ? { ...user, isSuspended: true } : user;
+      // This also becomes the time of the disabling, by which nodes poll for disabled senders.
+      const updateTimeMs = Math.max(this.#options.clock.nowMs(), user.updateTimeMs + 1);
+      return isMatch ? { ...user, isSuspended: true, updateTimeMs } : user;
     });
     await this.#signOutDisabled(users);
     return isMatch;
