@@ -2,7 +2,7 @@
  * Admits a call and applies its size limit before grpc-js reads a message. The library has only one size limit per
  * server, so this sets private fields of the call. grpc-port.int.test.ts fails if an update removes them.
  */
-import type { ServerHttp2Stream } from 'node:http2';
+import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js';
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Admission } from '../../api/admission/admission.ts';
@@ -28,6 +28,7 @@ const REJECTED_OPEN_MS = 30_000;
 /** Limits how often a client reconnects if no node can check its token. */
 const REDIRECT_MS = 500;
 const admittedTokens = new WeakMap<Metadata, TokenAccess>();
+const admittedStreams = new WeakMap<Http2Session, Set<ServerHttp2Stream>>();
 
 export function getAdmittedToken(metadata: Metadata): TokenAccess {
   const access = admittedTokens.get(metadata);
@@ -63,6 +64,7 @@ export function createAdmissionInterceptor(
         onFinished: (done) => (stream.destroyed ? done() : void stream.once('close', done)),
       });
       admittedTokens.set(metadata, { scopes, application });
+      if (definition.responseStream) trackAdmitted(stream);
     };
     const reject = (error: unknown): void => {
       if (stream.destroyed) return;
@@ -71,7 +73,7 @@ export function createAdmissionInterceptor(
       next.sendStatus(toServiceError(rejection));
       // Another node may be able to check the token. After GOAWAY, the next call passes through the load balancer.
       if (rejection.reason === 'BACKEND_UNAVAILABLE' && rule?.name !== 'Sessions.Connect')
-        setTimeout(() => session?.close(), REDIRECT_MS).unref();
+        setTimeout(() => session && closeUnlessStreaming(session), REDIRECT_MS).unref();
       const deadline = setTimeout(() => stream.destroy(), REJECTED_OPEN_MS).unref();
       stream.once('close', () => clearTimeout(deadline));
     };
@@ -87,4 +89,17 @@ export function createAdmissionInterceptor(
         }),
     });
   };
+}
+
+function trackAdmitted(stream: ServerHttp2Stream): void {
+  const { session } = stream;
+  if (session === undefined) return;
+  const streams = admittedStreams.get(session) ?? new Set();
+  admittedStreams.set(session, streams.add(stream));
+  stream.once('close', () => streams.delete(stream));
+}
+
+/** Node cannot ping a closing connection, so the library's next keepalive would destroy the streams that still work. */
+function closeUnlessStreaming(session: Http2Session): void {
+  if ((admittedStreams.get(session)?.size ?? 0) === 0) session.close();
 }

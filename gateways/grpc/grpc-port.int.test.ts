@@ -114,6 +114,37 @@ describe('the gRPC port', () => {
     session.destroy();
   });
 
+  it('keeps a working stream if another token on its connection cannot be checked', async () => {
+    const Subscribe = (stream: ServerWritableStream<Buffer, Uint8Array>): void =>
+      void stream.write(Buffer.alloc(0));
+    await start([{ descriptor: BrokerService, handlers: { Subscribe } }], 20);
+    const call = (session: ClientHttp2Session, token: string): ClientHttp2Stream =>
+      session
+        .request({
+          ':method': 'POST',
+          ':path': `/${BrokerService.typeName}/Subscribe`,
+          'content-type': 'application/grpc',
+          authorization: `Bearer pst_${token}`,
+        })
+        .end(Buffer.alloc(5));
+    const [shared, idle] = [connect(baseUrl), connect(baseUrl)];
+    const working = call(shared, 'known');
+    await once(working, 'data');
+    getScopes = () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'no database'));
+    await once(call(shared, 'unknown'), 'response');
+    // The later rejection shows when the earlier one would have closed its connection.
+    call(idle, 'unknown');
+    await once(idle, 'goaway');
+    let pings = 0;
+    shared.on('ping', () => pings++);
+    await waitFor(() => pings > 1 || working.closed);
+    assert.equal(working.closed, false);
+    working.close();
+    call(shared, 'unknown');
+    await once(shared, 'goaway');
+    for (const session of [shared, idle]) session.destroy();
+  });
+
   it('counts invalid tokens against the caller’s address, across services', async () => {
     let lookups = 0;
     const reject = (): Promise<never> =>
