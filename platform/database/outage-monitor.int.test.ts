@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';
+import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { Database } from './database.ts';
+import { FailoverPool } from './failover-pool.ts';
 import { OutageMonitor } from './outage-monitor.ts';
 
 describe('the outage probe', () => {
   const servers: Server[] = [];
   afterEach(() => {
+    mock.restoreAll();
     for (const server of servers.splice(0)) server.close();
   });
 
@@ -42,6 +48,23 @@ describe('the outage probe', () => {
       'client connections exceeded (max_db_client_connections)',
     ])
       assert.equal(await isOutage(message), false, message);
+  });
+
+  it('tries a returning server once before the other pools may read from it', async () => {
+    const url = `postgresql://parley:secret@${await startPooler('unused')}/parley`;
+    const down = new ParleyError('BACKEND_UNAVAILABLE', 'no response in time');
+    const allowedReads: (boolean | undefined)[] = [];
+    mock.method(Database.prototype, 'query', function (this: Database) {
+      allowedReads.push(this.pool.server.outage?.allowsReads);
+      return Promise.reject(down);
+    });
+    // The server never commits. It responds, misses one check, and responds again.
+    mock
+      .method(FailoverPool.prototype, 'checkServer', () => Promise.resolve())
+      .mock.mockImplementationOnce(() => Promise.reject(down), 1);
+    const monitor = new OutageMonitor({ target: { url }, onChange: () => undefined });
+    await waitFor(() => allowedReads.length >= 5).finally(() => monitor.stop());
+    assert.deepEqual(allowedReads.slice(0, 5), [undefined, true, false, false, true]);
   });
 
   it('finds no outage if one host has only reached its connection limit', async () => {
