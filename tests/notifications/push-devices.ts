@@ -257,9 +257,9 @@ export class PushDevices {
     return expectations.filter((_, i) => (expectations[i + 1]?.atMs ?? Infinity) >= sinceMs);
   }
 
-  /** A retry that is no longer wanted also removes its notification. */
+  /** A retry that is no longer wanted also removes its notification. A rejection can retry the messages that it superseded. */
   #mayRemove({ released, rejected, owed }: Device, sequence: number): boolean {
-    const mayBeRetried = this.hadFault || rejected.includes(sequence);
+    const mayBeRetried = this.hadFault || rejected.some((one) => one >= sequence);
     const isOwed = [...owed].some((one) => one.sequence === sequence);
     return (mayBeRetried && !isOwed) || [...released].some((one) => one.sequence === sequence);
   }
