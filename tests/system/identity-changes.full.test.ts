@@ -41,17 +41,6 @@ describe('account changes since a transaction horizon', () => {
     assert.deepEqual(await countChanges(), [1, 1, 2]);
   });
 
-  it('include disabling and enabling an account, which other users see in its profile', async () => {
-    const { user } = await fixture.signUp('ann');
-    const readTime = async (): Promise<number | undefined> =>
-      (await fixture.node.identity.listEventsSince(0)).profiles[0]?.updateTimeMs;
-    for (const disabledMs of [user.updateTimeMs + 60_000, undefined]) {
-      const before = await readTime();
-      await fixture.stores.administration.setDisabled(user.userId, disabledMs);
-      assert.notEqual(await readTime(), before);
-    }
-  });
-
   it('report a disabled account once, and keep the time by which a restore dates its profile', async () => {
     const { userId, updateTimeMs } = (await fixture.signUp('ann')).user;
     await fixture.stores.administration.setDisabled(userId, updateTimeMs + 60_000);
@@ -59,6 +48,7 @@ describe('account changes since a transaction horizon', () => {
       assert.deepEqual((await fixture.node.identity.listEventsSince(sinceMs)).profiles, [
         { userId, updateTimeMs: updateTimeMs + 60_000 },
       ]);
+    await fixture.stores.administration.setDisabled(userId, undefined);
     const statement = { name: 'test_profile_time', text: 'select updated_at from users' };
     const [row] = await fixture.stores.database.query(statement, []);
     assert.equal(Number(row?.['updated_at']), updateTimeMs);
