@@ -19,6 +19,7 @@ const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 
 /** Each of these modules is the only one that may import the listed packages. */
 const OWN_PACKAGES: ReadonlyMap<string, RegExp> = new Map([
+  ['markup', /^linkify-it$/],
   ['react.ts', /^react$/],
   ['react-native', /^react$/],
   ['e2ee', /^(@hpke\/core|@noble\/hashes\/(hkdf|hmac)\.js|ts-mls\/.+\.js)$/],
@@ -54,7 +55,7 @@ describe('size', () => {
     assert.ok(bytes <= 75_000, `${bytes} bytes`);
   });
 
-  it('the SDK does not reference window, document, process or Buffer, and imports only its own modules and two packages, plus the dependencies of its React and encryption parts (S18)', () => {
+  it('the SDK does not reference window, document, process or Buffer, and imports only its own modules and two packages, plus the dependencies of its React, markup and encryption parts (S18)', () => {
     const files = readdirSync(SRC, { recursive: true, encoding: 'utf8' }).filter(
       (path) => path.endsWith('.ts') && !path.endsWith('.test.ts'),
     );
