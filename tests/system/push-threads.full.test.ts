@@ -131,7 +131,7 @@ describe('push workers on threads', () => {
     const answers = await countAnswers();
     for (const name of ['push-1', 'push-2']) writeFile(name, '');
     await waitFor(
-      () => server.log.match(/push-\d failed with .*RangeError/g)?.length === 2,
+      () => new Set(server.log.match(/push-\d(?= failed with .*RangeError)/g)).size === 2,
       'two crashes',
       WAIT,
     );
