@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { allocateTransient, ByteReader, ByteWriter, freeBytes } from './bytes.ts';
+import { allocateTransient, ByteReader, ByteWriter, freeBytes, hex } from './bytes.ts';
 
 describe('a byte writer', () => {
   it('grows in the middle of any number without corrupting it', () => {
@@ -51,5 +51,15 @@ describe('transient bytes', () => {
     );
     for (const [i, bytes] of all.entries())
       if (bytes.length > 0) assert.ok(bytes.every((byte) => byte === i));
+  });
+});
+
+describe('hex', () => {
+  it('matches Buffer for IDs and for other lengths', () => {
+    for (const length of [0, 15, 16, 17])
+      for (let first = 0; first < 256; first++) {
+        const bytes = Uint8Array.from({ length }, (_, i) => first + 37 * i);
+        assert.equal(hex(bytes), Buffer.from(bytes).toString('hex'));
+      }
   });
 });

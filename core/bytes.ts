@@ -75,6 +75,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 /** Encodes bytes as lowercase hex. Used to build map keys from raw IDs in places where an arena would be overkill. */
 export function hex(bytes: Uint8Array): string {
+  if (bytes.length * 2 === ID_DIGITS.length) return encodeIdAsHex(bytes);
   let out = '';
   for (const byte of bytes) out += HEX[byte] ?? '';
   return out;
@@ -82,6 +83,19 @@ export function hex(bytes: Uint8Array): string {
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, i) =>
   i.toString(16).padStart(2, '0'),
 );
+
+const HEX_DIGITS = encoder.encode('0123456789abcdef');
+const ID_DIGITS: number[] = Array.from({ length: 32 }, () => 0);
+
+/** Concatenation would allocate a string per byte, and a map key would keep most of them alive. */
+function encodeIdAsHex(id: Uint8Array): string {
+  for (let i = 0; i < id.length; i++) {
+    const byte = id[i] ?? 0;
+    ID_DIGITS[2 * i] = HEX_DIGITS[byte >>> 4] ?? 0;
+    ID_DIGITS[2 * i + 1] = HEX_DIGITS[byte & 15] ?? 0;
+  }
+  return String.fromCharCode.apply(null, ID_DIGITS);
+}
 
 export function isZero(bytes: Uint8Array): boolean {
   for (let i = 0; i < bytes.length; i++) if (bytes[i] !== 0) return false;

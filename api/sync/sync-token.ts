@@ -169,13 +169,7 @@ function getUserSuffix(user: Uint8Array): Uint8Array {
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
 export function toBase64Url(bytes: Uint8Array): string {
-  let text = '';
-  for (let i = 0; i < bytes.length; i += 3) {
-    const word = ((bytes[i] ?? 0) << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    const count = Math.min(4, bytes.length - i + 1);
-    for (let c = 0; c < count; c++) text += LETTERS[(word >>> (18 - 6 * c)) & 63];
-  }
-  return text;
+  return Buffer.from(bytes).toString('base64url');
 }
 
 export function fromBase64Url(text: string): Uint8Array | undefined {
