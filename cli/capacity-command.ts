@@ -4,13 +4,9 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { getErrorCode, ParleyError } from '../core/errors.ts';
-import {
-  parseCosts,
-  getBundledCostsPath,
-  getConnectionBytes,
-  readBundledCosts,
-} from './capacity/costs.ts';
+import { parseCosts, getBundledCostsPath, readBundledCosts } from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
+import { getMemoryAssumptions } from './capacity/node-memory.ts';
 import {
   SIZES,
   UTILIZATION_MAX,
@@ -279,8 +275,8 @@ function planCluster(command: Command, options: Options): void {
     costs: parseCosts(readText(costs), costs),
   };
   const found = planCapacity(question);
-  const connectionBytes = getConnectionBytes(question.costs, question.hasTls);
-  const inputs = { ...question, assumed: { ...ASSUMED, connectionBytes } };
+  const memory = getMemoryAssumptions(question.costs, question.hasTls);
+  const inputs = { ...question, assumed: { ...ASSUMED, ...memory } };
   printResult(options, { ...found, inputs }, () => {
     printOutput(formatPlan(found, question));
     if (options.showCosts === true) printOutput(formatCosts(question.costs));
@@ -303,10 +299,10 @@ async function measure(command: Command, options: Options): Promise<void> {
       printMessage(formatTrial(tried)),
     );
   });
-  const connectionBytes = getConnectionBytes(readBundledCosts(), true);
-  const inputs = { habits, assumed: { ...ASSUMED, connectionBytes } };
+  const memory = getMemoryAssumptions(readBundledCosts(), true);
+  const inputs = { habits, assumed: { ...ASSUMED, ...memory } };
   printResult(options, { ...fitting, inputs }, () =>
-    printOutput(formatCapacity(fitting, habits, connectionBytes)),
+    printOutput(formatCapacity(fitting, habits, memory)),
   );
 }
 

@@ -1,5 +1,6 @@
 /** The human-readable output of `parley capacity`: the result, the bottleneck, and all the assumptions. */
-import { getConnectionBytes, type Costs } from './capacity/costs.ts';
+import type { Costs } from './capacity/costs.ts';
+import { getMemoryAssumptions, type MemoryAssumptions } from './capacity/node-memory.ts';
 import { SIZES, UTILIZATION_MAX, type UsageProfile } from './capacity/usage-profile.ts';
 import { NODES_MAX, type Limit, type Plan, type PlanRequest } from './capacity/plan.ts';
 import type { MachineCapacity, MachineLimit, StepResult } from './capacity/measure-machine.ts';
@@ -39,7 +40,7 @@ export function formatTrial(tried: StepResult): string {
 export function formatCapacity(
   fitting: MachineCapacity,
   habits: UsageProfile,
-  connectionBytes: number,
+  memory: MemoryAssumptions,
 ): string {
   const { users, limit, limits, carried: sustained, machine } = fitting;
   return [
@@ -57,7 +58,7 @@ export function formatCapacity(
     ),
     '',
     `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
-    ...formatAssumptions(habits, connectionBytes),
+    ...formatAssumptions(habits, memory),
     'This is an upper bound, from a few busy senders. To include idle users, reconnects, presence, typing, client TLS and push notifications, run: parley capacity --users <count> --nodes 1',
   ].join('\n');
 }
@@ -97,7 +98,7 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
     '',
     `Machines: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections per node, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles${request.hasTls ? ' and terminates TLS' : ''}.`,
     `Push: ${pluralize(pushDevices, 'device')} per user, ${formatPercent(request.webPushShare)} with Web Push; ${formatPercent(notifiedShare)} of recipients get a notification, and ${formatPercent(request.openedShare)} of those then connect.`,
-    ...formatAssumptions(habits, getConnectionBytes(request.costs, request.hasTls)),
+    ...formatAssumptions(habits, getMemoryAssumptions(request.costs, request.hasTls)),
   ].join('\n');
 }
 
@@ -177,14 +178,14 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   return lines;
 }
 
-function formatAssumptions(habits: UsageProfile, connectionBytes: number): readonly string[] {
+function formatAssumptions(habits: UsageProfile, memory: MemoryAssumptions): readonly string[] {
   const { messagesEach, peak, onlineShare, groupShare, groupMembers, marks } = habits;
   return [
     'Assumptions (see --help for the workload options):',
     `- Each user sends ${formatApproximate(messagesEach)} messages per day. Peak load is ${formatExact(peak)} times the average, with ${formatPercent(onlineShare)} of users online.`,
     `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
     `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
-    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
+    `- Memory use is ${formatSize(memory.nodeBytes)} per node with headroom, ${formatSize(memory.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
     `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed machine.`,
     NOT_COUNTED,
   ];

@@ -4,13 +4,13 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeMachine } from '../../cli/capacity/calibration.ts';
 import { getBundledCostsPath, parseCosts } from '../../cli/capacity/costs.ts';
+import { predictResidentBytes } from '../../cli/capacity/node-memory.ts';
 import { fitSustained, predictCores, type Phase } from '../../cli/capacity/sustained-fit.ts';
 import { decodeTextFile } from '../../core/decode-text.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { divideMemory } from '../../platform/config/memory-budget.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 import type { Report } from '../options.ts';
-import { COMMUNITY_USERS } from './dataset.ts';
 import { measureMemory, SETTLE_MS, withNode, type Run, type SustainedOptions } from './node.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits } from './samples.ts';
 import { getChatRates, MIXES, type Mix, type Rates } from './workload.ts';
@@ -19,6 +19,8 @@ import { getChatRates, MIXES, type Mix, type Rates } from './workload.ts';
 interface Step extends Partial<Omit<Rates, 'searches'>> {
   readonly mix?: Mix;
   readonly seconds?: number;
+  /** Set while only some users are connected. */
+  readonly users?: number;
 }
 
 interface NodeResult {
@@ -44,10 +46,9 @@ const STEPS: readonly Step[] = [
   { messages: 3, mix: MIXES.offlineDirects },
   BUSY,
   { seconds: PING_SECONDS },
-  IDLE,
 ];
 /** TLS costs only the gateway, and search only the other threads, so one more node isolates both. */
-const TLS_STEPS: readonly Step[] = [RECONNECTS, DIRECTS, BUSY, IDLE];
+const TLS_STEPS: readonly Step[] = [RECONNECTS, DIRECTS, BUSY];
 
 /** Keeps the file's costs of batches, replication and Links, which one node with spare capacity cannot show. */
 export async function saveCosts(options: SustainedOptions, file: string): Promise<Report> {
@@ -55,17 +56,20 @@ export async function saveCosts(options: SustainedOptions, file: string): Promis
   const text = decodeTextFile(readFileSync(existsSync(file) ? file : getBundledCostsPath()));
   const trial = parseCosts(text, file);
   const plain = await withNode(options, SETTINGS, (run) => measureNode(run, STEPS));
-  const users = COMMUNITY_USERS * Math.ceil(options.users / COMMUNITY_USERS / 2);
   const secure = await withNode(
-    { ...options, users, tls: true },
+    { ...options, tls: true },
     { ...SETTINGS, PARLEY_FEATURES_OFF: 'search' },
     (run) => measureNode(run, TLS_STEPS),
   );
-  const bytes = {
-    node: Math.max(0, plain.rssBytes - options.users * plain.connectionBytes),
+  const perUser = {
     connection: plain.connectionBytes,
     tls: Math.max(0, secure.connectionBytes - plain.connectionBytes),
   };
+  const explainedBytes = predictResidentBytes(
+    { node: 0, ...perUser },
+    { users: options.users, hasTls: false, gatewayThreads: 1, pushThreads: 1 },
+  );
+  const bytes = { node: Math.max(0, plain.rssBytes - explainedBytes), ...perUser };
   const sustained = {
     machine: describeMachine(),
     bytes,
@@ -87,11 +91,14 @@ async function measureNode(run: Run, steps: readonly Step[]): Promise<NodeResult
   // The first connects also add fixed memory, such as compiled code.
   const firstUsers = options.users / 4;
   await workload.connect(firstUsers);
+  await measureMemory(run, 'collected');
+  // Two idle phases, each after a garbage collection, separate the cost of a user from that of the node.
+  const phases = [await measurePhase(run, { ...IDLE, users: firstUsers })];
   const first = await measureMemory(run, 'first');
   await workload.connect();
   const connected = await measureMemory(run, 'connected');
+  phases.push(await measurePhase(run, IDLE));
   await measurePhase(run, WARM_UP);
-  const phases: Phase[] = [];
   for (const step of steps) phases.push(await measurePhase(run, step));
   const rssBytes = 1e6 * Math.max(...phases.map(({ rssMb }) => rssMb));
   const lost = await workload.finish();
@@ -119,9 +126,10 @@ async function measureNode(run: Run, steps: readonly Step[]): Promise<NodeResult
 }
 
 async function measurePhase(
-  { server, workload, options: { users, tls } }: Run,
-  { mix = MIXES.chat, seconds = STEP_SECONDS, ...factors }: Step,
+  { server, workload, options }: Run,
+  { mix = MIXES.chat, seconds = STEP_SECONDS, users = options.users, ...factors }: Step,
 ): Promise<Phase> {
+  const { tls } = options;
   const usual = getChatRates(users);
   const scale = (action: keyof typeof factors): number => usual[action] * (factors[action] ?? 1);
   const searches = tls ? 0 : usual.searches * (factors.messages ?? 1);
@@ -154,7 +162,7 @@ async function measurePhase(
     ...mix,
     perSecond: { messages, reconnects, refreshes, notifications },
     cores: computeIncrease(before.cpuSeconds, after.cpuSeconds, tookSeconds),
-    p99Ms: toThreeDigits(workload.takeLatencies().quantileMs(0.99)),
+    p99Ms: toThreeDigits(workload.takeLatencies().quantileMs(0.99)) || null,
     rssMb: Math.round(after.rssBytes / 1e6),
     searchLagSeconds: toThreeDigits(after.searchLagSeconds),
   };

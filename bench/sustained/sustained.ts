@@ -4,11 +4,8 @@ import { resolve } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readBundledCosts } from '../../cli/capacity/costs.ts';
-import {
-  predictCores,
-  predictResidentBytes,
-  type SustainedLoad,
-} from '../../cli/capacity/sustained-fit.ts';
+import { predictResidentBytes, type NodeLoad } from '../../cli/capacity/node-memory.ts';
+import { predictCores, type SustainedLoad } from '../../cli/capacity/sustained-fit.ts';
 import { getWebSocketLibrary } from '../fleet.ts';
 import type { Report } from '../options.ts';
 import { finishProfiles, setRecording } from '../profiles.ts';
@@ -23,9 +20,12 @@ import {
   type SustainedOptions,
 } from './node.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits, type Sample } from './samples.ts';
-import { getChatRates, MIXES } from './workload.ts';
+import { getChatRates, MIXES, type Workload } from './workload.ts';
 
 const PAUSE_RESOLUTION_MS = 10;
+
+/** Null without deliveries. */
+type Latency = Readonly<Record<'p50Ms' | 'p99Ms' | 'slowestMs', number | null>>;
 
 interface Usage {
   readonly cores: { readonly total: number };
@@ -99,8 +99,8 @@ async function measureLoad({ server, workload, options }: Run): Promise<Report> 
   await sleep(options.warm * 1000);
   const first = await takeSample(server);
   const firstMessages = workload.counts.messages;
-  let [last, messages] = [first, 0];
-  const minutes: { readonly p99Ms: number }[] = [];
+  let [last, messages, lost] = [first, 0, 0];
+  const minutes: Latency[] = [];
   workload.takeLatencies();
   await recordProfile(options.profile, async () => {
     while (minutes.length < options.minutes) {
@@ -112,12 +112,11 @@ async function measureLoad({ server, workload, options }: Run): Promise<Report> 
       last = await takeSample(server);
       pauses.disable();
       messages = workload.counts.messages - firstMessages;
-      const latencies = workload.takeLatencies();
+      const end = await endMinute(workload, minutes.length + 1 >= options.minutes);
+      lost += end.lost;
       const { deliveries, notifications, incomplete } = computeIncrease(counts, workload.counts);
       const minute = {
-        p50Ms: toThreeDigits(latencies.quantileMs(0.5)),
-        p99Ms: toThreeDigits(latencies.quantileMs(0.99)),
-        slowestMs: toThreeDigits(latencies.quantileMs(1)),
+        ...end.latency,
         longestPauseMs: {
           generator: Math.round(pauses.max / 1e6 - PAUSE_RESOLUTION_MS),
           gateway: Math.round(last.gatewayPauseMs),
@@ -133,19 +132,47 @@ async function measureLoad({ server, workload, options }: Run): Promise<Report> 
     }
   });
   const usage = describeUsage(first, last);
+  const threads = await countThreads(server.url);
   const features = {
+    ...threads,
     hasSearch: true,
     hasTls: options.tls,
-    hasPushThread: last.cpuSeconds.push > 0,
+    hasPushThread: threads.pushThreads > 0,
   };
   return {
-    worstP99Ms: Math.max(...minutes.map(({ p99Ms }) => p99Ms)),
+    worstP99Ms: findWorstP99Ms(minutes),
     ...usage,
     ...compareWithModel({ users, perSecond, ...MIXES.chat, ...features }, usage),
     logEntriesPerMessage: toThreeDigits((last.logEntries - first.logEntries) / messages) || null,
-    lost: await workload.finish(),
+    lost,
     minutes,
   };
+}
+
+/** The last minute waits for the deliveries in flight, which can be its slowest. */
+export async function endMinute(
+  workload: Pick<Workload, 'finish' | 'takeLatencies'>,
+  isLast: boolean,
+): Promise<{ readonly latency: Latency; readonly lost: number }> {
+  const lost = isLast ? await workload.finish() : 0;
+  const latencies = workload.takeLatencies();
+  const getMs = (quantile: number): number | null =>
+    latencies.total === 0 ? null : toThreeDigits(latencies.quantileMs(quantile));
+  return { latency: { p50Ms: getMs(0.5), p99Ms: getMs(0.99), slowestMs: getMs(1) }, lost };
+}
+
+export function findWorstP99Ms(minutes: readonly Pick<Latency, 'p99Ms'>[]): number | null {
+  const worstMs = Math.max(...minutes.map(({ p99Ms }) => p99Ms ?? Infinity));
+  return Number.isFinite(worstMs) ? worstMs : null;
+}
+
+async function countThreads(
+  url: string,
+): Promise<Pick<NodeLoad, 'gatewayThreads' | 'pushThreads'>> {
+  const metrics = await (await fetch(new URL('/metrics', url))).text();
+  const count = (name: string): number =>
+    metrics.split(`parley_thread_cpu_seconds_total{thread="${name}`).length - 1;
+  return { gatewayThreads: Math.max(1, count('gateway')), pushThreads: count('push') };
 }
 
 function describeUsage(before: Sample, after: Sample): Usage {
@@ -158,10 +185,10 @@ function describeUsage(before: Sample, after: Sample): Usage {
   };
 }
 
-function compareWithModel(load: SustainedLoad, measured: Usage): Report {
+function compareWithModel(load: SustainedLoad & NodeLoad, measured: Usage): Report {
   const costs = readBundledCosts();
   const cores = addTotal(predictCores(costs, load));
-  const rssMb = Math.round(predictResidentBytes(costs, load) / 1e6);
+  const rssMb = Math.round(predictResidentBytes(costs.users.bytes, load) / 1e6);
   return {
     predictedCores: Object.fromEntries(
       Object.entries(cores).map(([thread, value]) => [thread, toThreeDigits(value)]),

@@ -26,7 +26,7 @@ export interface UserCosts {
   readonly databaseUs: number;
   /** The fixed cost of a push worker's round. */
   readonly pushRoundUs: Readonly<Record<'worker' | 'database', number>>;
-  /** Resident memory under load. `node` excludes connections and PostgreSQL, and `tls` adds to `connection`. */
+  /** Resident memory under load. `node` has one gateway thread, and excludes push threads, connections and PostgreSQL. `tls` adds to `connection`. */
   readonly bytes: Readonly<Record<'node' | 'connection' | 'tls', number>>;
 }
 
@@ -68,10 +68,6 @@ export function getBundledCostsPath(): string {
 export function readBundledCosts(): Costs {
   const file = getBundledCostsPath();
   return parseCosts(readFileSync(file, 'utf8'), file);
-}
-
-export function getConnectionBytes({ users: { bytes } }: Costs, hasTls: boolean): number {
-  return bytes.connection + (hasTls ? bytes.tls : 0);
 }
 
 export function computeCores(work: Units, unitUs: Units): number {

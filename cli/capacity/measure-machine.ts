@@ -5,8 +5,9 @@
 import { readFileSync, statfsSync } from 'node:fs';
 import { toDiskSpace } from '../../core/disk-space.ts';
 import { describeMachine } from './calibration.ts';
-import { getConnectionBytes, readBundledCosts } from './costs.ts';
+import { readBundledCosts } from './costs.ts';
 import { roundSignificant } from './fit.ts';
+import { getMemoryAssumptions } from './node-memory.ts';
 import {
   LOG_BYTES,
   SIZES,
@@ -156,8 +157,8 @@ export function computeCapacity(
 ): MachineCapacity {
   const sustained = tried.findLast(({ used }) => used <= 1) ?? null;
   const { onlineShare } = habits;
-  const onlineBytes =
-    (getConnectionBytes(readBundledCosts(), true) + SIZES.routeBytes) / UTILIZATION_MAX;
+  const { nodeBytes, connectionBytes } = getMemoryAssumptions(readBundledCosts(), true);
+  const onlineBytes = (connectionBytes + SIZES.routeBytes) / UTILIZATION_MAX;
   const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * UTILIZATION_MAX;
   const each: readonly (readonly [MachineLimit, number])[] = [
     [
@@ -166,7 +167,7 @@ export function computeCapacity(
     ],
     ['connections', machine.connectionsMax / onlineShare],
     ['files', (machine.openFilesMax - OWN_FILES) / onlineShare],
-    ['memory', (machine.memoryBytes - SIZES.nodeBytes) / onlineBytes / onlineShare],
+    ['memory', (machine.memoryBytes - nodeBytes) / onlineBytes / onlineShare],
     ['disk', diskBytes / storedBytesPerUser(habits)],
   ];
   const limits = each

@@ -16,16 +16,11 @@ import {
   type ScaleStep,
 } from '../../platform/config/scale-settings.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
-import {
-  computeCores,
-  getConnectionBytes,
-  maxIterationMs,
-  countWaits,
-  type Costs,
-} from './costs.ts';
+import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import { computeLeaseCores } from './lease-work.ts';
 import { NATS_SLAB_US, computeLinkBytes, computeLinkCores } from './link-overhead.ts';
+import { addHeadroom, predictResidentBytes } from './node-memory.ts';
 import {
   LOG_BYTES,
   SIZES,
@@ -117,7 +112,7 @@ export type Limit =
 
 export interface Plan
   extends Topology,
-    Required<Omit<Demand, 'opensPerSecond' | 'refreshesPerSecond'>> {
+    Required<Omit<Demand, 'opensPerSecond' | 'refreshesPerSecond' | 'handshakesPerSecond'>> {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
@@ -359,13 +354,13 @@ function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Lo
   const connectionsEach = connections / traffic.stores.length;
   const ledShare = Math.max(...traffic.groups.map(({ led }) => led));
   const routeBytes = connections * Math.min(1, traffic.routesPerUser * ledShare) * SIZES.routeBytes;
-  const memoryBytes =
-    SIZES.nodeBytes +
-    computeLinkBytes(traffic) +
-    (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
-    cores.pushThreads * SIZES.pushThreadBytes +
-    (connectionsEach * getConnectionBytes(question.costs, question.hasTls) + routeBytes) /
-      UTILIZATION_MAX;
+  const residentBytes = predictResidentBytes(question.costs.users.bytes, {
+    users: connectionsEach,
+    hasTls: question.hasTls,
+    gatewayThreads: traffic.gatewayThreads,
+    pushThreads: cores.pushThreads,
+  });
+  const memoryBytes = addHeadroom(residentBytes + routeBytes) + computeLinkBytes(traffic);
   const heldShare = Math.max(...traffic.groups.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
   const rowWrites = countRowWrites({ ...question, users }, traffic.shape, demand);
@@ -413,13 +408,17 @@ function toDemand(
   const { habits, pushDevices, notifiedShare, openedShare, reconnectsPerHour, steps } = question;
   const recipients = messagesPerSecond * countRecipients(habits);
   const opensPerSecond = recipients * Math.min(1, pushDevices) * notifiedShare * openedShare;
+  const reconnectsPerSecond = (connections * reconnectsPerHour) / 3600 + opensPerSecond;
+  // An offline user's access token has usually expired.
+  const refreshesPerSecond = countRefreshes(connections, steps) + opensPerSecond;
   return {
     messagesPerSecond,
     connections,
     opensPerSecond,
-    reconnectsPerSecond: (connections * reconnectsPerHour) / 3600 + opensPerSecond,
-    // An offline user's access token has usually expired.
-    refreshesPerSecond: countRefreshes(connections, steps) + opensPerSecond,
+    reconnectsPerSecond,
+    refreshesPerSecond,
+    // A device's HTTP connection times out between two refreshes.
+    handshakesPerSecond: reconnectsPerSecond + refreshesPerSecond,
     pushesPerSecond: recipients * pushDevices,
     notificationsPerSecond: recipients * pushDevices * notifiedShare,
   };

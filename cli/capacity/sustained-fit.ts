@@ -1,5 +1,5 @@
 /** Calibrates the model from the phases of `npm run bench -- sustained --save-costs`, and predicts that benchmark's results. */
-import { getConnectionBytes, type Costs, type UserCosts } from './costs.ts';
+import type { Costs, UserCosts } from './costs.ts';
 import { fitNonNegative } from './fit.ts';
 import { DEFAULT_CLUSTER, estimateSingleNode } from './plan.ts';
 import { countRecipients } from './traffic.ts';
@@ -94,17 +94,14 @@ export function predictCores(costs: Costs, load: SustainedLoad): ThreadCores {
       messagesPerSecond: perSecond.messages,
       reconnectsPerSecond: perSecond.reconnects,
       refreshesPerSecond: perSecond.refreshes,
+      // The benchmark's devices share a few HTTP connections for their refreshes.
+      handshakesPerSecond: perSecond.reconnects,
       pushesPerSecond,
       notificationsPerSecond: pushesPerSecond * offlineShare,
     },
   );
   const onThread = load.hasPushThread ? pushWorker : 0;
   return { gateway, store, main: main - onThread, push: onThread, rest, database };
-}
-
-/** Excludes PostgreSQL. */
-export function predictResidentBytes(costs: Costs, { users, hasTls }: SustainedLoad): number {
-  return costs.users.bytes.node + users * getConnectionBytes(costs, hasTls);
 }
 
 /** The model is linear in its costs, so the effect of adding 1 µs to a cost is that cost's column in the fit. */

@@ -42,8 +42,6 @@ export const UTILIZATION_MAX = 0.7;
 
 /** Sizes that cannot be measured in a short trial run. */
 export const SIZES = {
-  /** The memory to provision for a node at full load, excluding connections. */
-  nodeBytes: 1.5e9,
   /** Each gateway thread after the first. */
   gatewayThreadBytes: 60e6,
   pushThreadBytes: 100e6,

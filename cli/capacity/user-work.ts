@@ -11,13 +11,13 @@ const TYPING_SECONDS = 3;
 export function computeUserCores(
   { us, tlsUs, databaseUs }: UserCosts,
   { deliveries, marks }: Traffic,
-  { messagesPerSecond, connections, reconnectsPerSecond = 0 }: Demand,
+  { messagesPerSecond, connections, handshakesPerSecond = 0 }: Demand,
   hasTls: boolean,
 ): Record<Part, number> {
   const typed = Math.min(messagesPerSecond, connections / TYPING_SECONDS);
   const pings = (connections * 1000) / CONFIG_TABLE.pingIntervalMs.default;
   const frames = messagesPerSecond * (1 + deliveries + 2 * marks) + 2 * pings;
-  const encryptionUs = hasTls ? reconnectsPerSecond * tlsUs.handshake + frames * tlsUs.frame : 0;
+  const encryptionUs = hasTls ? handshakesPerSecond * tlsUs.handshake + frames * tlsUs.frame : 0;
   const extraUs: Partial<Record<Part, number>> = { gateway: encryptionUs, database: databaseUs };
   return mapParts((part) => {
     const { connection, message, marker } = us[part];

@@ -64,6 +64,8 @@ export interface Demand {
   /** The reconnects of offline users who open a notification. */
   readonly opensPerSecond?: number;
   readonly refreshesPerSecond?: number;
+  /** New client connections, each of which needs a handshake if the nodes terminate TLS. */
+  readonly handshakesPerSecond?: number;
   /** Each message counts once for every push device of its recipients. */
   readonly pushesPerSecond?: number;
   /** The pushes that are sent. */
