@@ -11,6 +11,7 @@ import type { BenchOptions, Report } from './options.ts';
 import { setUpTls } from './tls.ts';
 
 const WARM_TURNS = 3;
+const TURN_MS_MAX = 120_000;
 
 export async function runPushRequests({
   against,
@@ -62,15 +63,22 @@ async function measure(
   };
 }
 
-function runTurn(sender: ChildProcess, provider: string): Promise<number> {
-  return new Promise((resolve, reject) => {
+export function runTurn(
+  sender: ChildProcess,
+  provider: string,
+  timeoutMs: number = TURN_MS_MAX,
+): Promise<number> {
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<number>((resolve, reject) => {
+    const late = `a sender did not finish its turn within ${timeoutMs / 1000} s: try again on an idle machine`;
+    timer = setTimeout(() => reject(new TypeError(late)), timeoutMs);
     const fail = (): void => reject(new TypeError('a sender failed: see the error above'));
     sender.once('exit', fail).once('message', (cpuUs) => {
       sender.off('exit', fail);
       resolve(Number(cpuUs));
     });
     sender.send(provider, (error) => error && fail());
-  });
+  }).finally(() => clearTimeout(timer));
 }
 
 /** Accepts every request without checking it. */
