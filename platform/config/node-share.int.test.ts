@@ -41,6 +41,7 @@ describe('a node’s share of its machine', () => {
     writeCachedMap(root, { ...rest, members, list: { nodes: [] } } as unknown as ClusterMap);
     const { localNodes, brokers } = read(['pod0', 'pod1', 'pod2'], 'x');
     assert.deepEqual([localNodes, brokers, read(['pod0']).localNodes], [2, 4, 1]);
+    assert.deepEqual([read(['pod0']).nodes, read([]).nodes], [4, 1]);
   });
 
   it('is the whole of its container, except in a local cluster', () => {

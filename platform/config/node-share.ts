@@ -8,6 +8,8 @@ import { getConfiguredList } from './node-lists.ts';
 interface NodeShare extends MachineResources {
   /** The nodes on this machine, including this one. */
   readonly localNodes: number;
+  /** The whole cluster's nodes, with any role. */
+  readonly nodes: number;
   readonly brokers: number;
 }
 
@@ -26,7 +28,11 @@ export function readNodeShare(config: Config, root: string = '/'): NodeShare {
       (getAddressHost(one.address) === ownHost || ('host' in one && one.host === config.nodeHost)),
   );
   const localNodes = 1 + neighbors.length;
-  const counts = { localNodes, brokers: members.filter(({ role }) => role === 'broker').length };
+  const counts = {
+    localNodes,
+    nodes: Math.max(1, members.length),
+    brokers: members.filter(({ role }) => role === 'broker').length,
+  };
   if (ownHost !== LOOPBACK) return { ...readMachineResources(root, localNodes), ...counts };
   // The nodes of a local cluster also share their container.
   const { platform, cores, memoryBytes } = readMachineResources(root);

@@ -38,11 +38,10 @@ class PushThreadPool implements PushThreads {
 
   constructor(options: WorkersOptions, node: PushNode, main: PushRuntime) {
     const { config, log } = options;
-    const share = readNodeShare(config);
-    const length = countPushThreads(config, share);
+    const length = countPushThreads(config, readNodeShare(config));
     this.#main = main;
     this.#connections = new ConnectionCheck(
-      () => main.countSpareConnections(share.localNodes),
+      () => main.countSpareConnections(readNodeShare(config).nodes),
       length,
       log,
     );

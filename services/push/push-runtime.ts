@@ -149,8 +149,8 @@ export class PushRuntime {
     return this.#opened;
   }
 
-  countSpareConnections(nodesPerAddress: number): Promise<number> {
-    return countSpareConnections(this.#database, nodesPerAddress);
+  countSpareConnections(nodes: number): Promise<number> {
+    return countSpareConnections(this.#database, nodes);
   }
 
   /** Workers are upgraded before brokers, so at each feature level no older worker is left, and none can return. */

@@ -9,15 +9,12 @@ const COUNT_SPARE = {
   name: 'push-spare-connections',
   text: `select floor((current_setting('max_connections')::int - greatest(used, ${NODE_CONNECTIONS} * nodes))::float8 / nodes)::int as spare
     from (select count(*) + current_setting('superuser_reserved_connections')::int as used,
-        $1::int * greatest(1, count(distinct client_addr) filter (where application_name = 'parley')) as nodes
+        $1::int as nodes
       from pg_stat_activity where datid is not null) as activity`,
 };
 
 /** Returns one node's share, because the nodes of a cluster become busy at the same time. */
-export async function countSpareConnections(
-  database: Database,
-  nodesPerAddress: number,
-): Promise<number> {
-  const [row] = await database.query(COUNT_SPARE, [nodesPerAddress]);
+export async function countSpareConnections(database: Database, nodes: number): Promise<number> {
+  const [row] = await database.query(COUNT_SPARE, [nodes]);
   return row === undefined ? 0 : readNumber(row, 'spare');
 }
