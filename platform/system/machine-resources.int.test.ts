@@ -45,12 +45,27 @@ describe('the resources of a container', () => {
     assert.equal(findContainerLimit(root)?.readUsedBytes(), 120);
   });
 
+  it('are divided among the nodes under an ancestor’s limit, but not under their own', () => {
+    const limit = (dir: string): number[] => {
+      write(`${dir}/memory.max`, 600 * MIB);
+      write(`${dir}/cpu.max`, '75000 100000');
+      const { cores, memoryBytes } = readMachineResources(root, 3);
+      return [cores, memoryBytes / MIB];
+    };
+    write(MEMBERSHIPS, '0::/chat.slice/parley@1.service');
+    write('chat.slice/parley@1.service/memory.max', 'max');
+    assert.deepEqual(limit('chat.slice'), [0.25, 200]);
+    // A Kubernetes pod repeats the limit of its container.
+    assert.deepEqual(limit('chat.slice/parley@1.service'), [0.75, 600]);
+  });
+
   it('are found where Docker mounts a cgroup of version 1 as the top', () => {
     write(MEMBERSHIPS, '4:memory:/docker/abc\n3:cpu,cpuacct:/docker/abc');
     write('memory/memory.limit_in_bytes', '9223372036854771712');
     assert.equal(findContainerLimit(root), undefined);
     write('memory/memory.limit_in_bytes', 500 * MIB);
     write('memory/memory.stat', 'rss 1\ntotal_cache 900\ntotal_rss 100\ntotal_shmem 20');
+    assert.equal(readMachineResources(root, 3).memoryBytes, 500 * MIB);
     assert.equal(findContainerLimit(root)?.readUsedBytes(), 120);
   });
 });

@@ -1,5 +1,5 @@
 /** Reads the CPU and memory that this process may use. No other code reads the host's, which can be far more. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { availableParallelism, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 
@@ -21,22 +21,40 @@ const UNRECLAIMABLE_V2 = /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unrec
 
 /**
  * Takes CPU affinity and the limits of a container or a systemd unit into account. `root` contains /proc and /sys. A
- * resource without such a limit is divided among `nodes`.
+ * resource is divided among `nodes`, unless the process's own cgroup sets its lowest limit.
  */
 export function readMachineResources(root: string = '/', nodes: number = 1): MachineResources {
-  // Node applies a CPU quota itself, but some versions ignore a quota of less than one core.
-  const quotas = listCgroups(root, 'cpu').map((dir) => {
-    const read = (name: string): string => readKernelFile(join(dir, name));
-    const limit = read('cpu.max') || `${read('cpu.cfs_quota_us')} ${read('cpu.cfs_period_us')}`;
-    const [quota = 0, period = 0] = limit.split(/\s+/).map(Number);
-    return quota > 0 ? quota / period : Infinity;
-  });
-  const limitBytes = findContainerLimit(root)?.bytes ?? totalmem() / nodes;
+  const divide = (
+    controller: string,
+    hostAmount: number,
+    readLimit: (dir: string) => number,
+  ): number => {
+    const limits = listCgroups(root, controller).filter(existsSync).map(readLimit);
+    const lowest = Math.min(...limits);
+    const isOwn = Number.isFinite(lowest) && lowest === limits.at(-1);
+    return Math.min(hostAmount, lowest) / (isOwn ? 1 : nodes);
+  };
+  const limitBytes = divide('memory', totalmem(), readLimitBytes);
   return {
     platform: process.platform,
-    cores: Math.min(availableParallelism() / (quotas.some(Number.isFinite) ? 1 : nodes), ...quotas),
+    // Node applies a CPU quota itself, but some versions ignore a quota of less than one core.
+    cores: divide('cpu', availableParallelism(), readQuotaCores),
     memoryBytes: Math.min(limitBytes, process.constrainedMemory() || Infinity),
   };
+}
+
+function readQuotaCores(dir: string): number {
+  const read = (name: string): string => readKernelFile(join(dir, name));
+  const limit = read('cpu.max') || `${read('cpu.cfs_quota_us')} ${read('cpu.cfs_period_us')}`;
+  const [quota = 0, period = 0] = limit.split(/\s+/).map(Number);
+  return quota > 0 ? quota / period : Infinity;
+}
+
+/** Returns Infinity if the host's memory runs out first. */
+function readLimitBytes(dir: string): number {
+  const read = (name: string): string => readKernelFile(join(dir, name));
+  const bytes = Number(read('memory.max') || read('memory.limit_in_bytes'));
+  return bytes > 0 && bytes < totalmem() ? bytes : Infinity;
 }
 
 /** Returns the lowest memory limit of this process's cgroups, or undefined if the host's memory runs out first. */
@@ -44,10 +62,9 @@ export function findContainerLimit(root: string = '/'): MemoryLimit | undefined 
   let lowest: MemoryLimit | undefined;
   for (const dir of listCgroups(root, 'memory')) {
     const read = (name: string): string => readKernelFile(join(dir, name));
-    const unified = read('memory.max');
-    const bytes = Number(unified || read('memory.limit_in_bytes')) || Infinity;
-    if (bytes >= (lowest?.bytes ?? totalmem())) continue;
-    const counters = unified === '' ? UNRECLAIMABLE_V1 : UNRECLAIMABLE_V2;
+    const bytes = readLimitBytes(dir);
+    if (bytes >= (lowest?.bytes ?? Infinity)) continue;
+    const counters = read('memory.max') === '' ? UNRECLAIMABLE_V1 : UNRECLAIMABLE_V2;
     const readUsedBytes = (): number =>
       [...read('memory.stat').matchAll(counters)].reduce((sum, [, used]) => sum + Number(used), 0);
     lowest = { bytes, readUsedBytes };
