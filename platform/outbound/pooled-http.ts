@@ -97,12 +97,13 @@ export class PooledHttp {
     library ??= await import('./proxy-pools.ts');
     const { origin, pathname, search } = new URL(url);
     const request = { origin, path: pathname + search, method: 'POST', headers, body };
-    const pool = this.#getPool(origin);
+    let pool = this.#getPool(origin);
     const responsesBefore = pool.responses;
     let attempt = new Attempt();
     const deadline = timers.after(DEADLINE_MS, () => {
       // If nothing was answered meanwhile, the pool's other connections may be dead too.
-      if (pool.responses === responsesBefore) this.#retire(pool);
+      // An aborted HTTP/2 request leaves its connection open, and the responses may have come from another one.
+      if (usesHttp2 || pool.responses === responsesBefore) this.#retire(pool);
       attempt.abort(new ParleyError('DEADLINE', `no response within ${DEADLINE_MS / 1000} s`));
     });
     try {
@@ -110,13 +111,12 @@ export class PooledHttp {
     } catch (thrown) {
       if (!attempt.wasClosed || pool.responses === 0) throw thrown;
       // The repeat needs a new connection, because the others may be stale too. HTTP/2 requests share theirs.
-      if (usesHttp2) this.#retire(pool);
+      if (usesHttp2) {
+        this.#retire(pool);
+        pool = this.#getPool(origin);
+      }
       attempt = new Attempt();
-      return await this.#send(
-        usesHttp2 ? this.#getPool(origin) : this.#createPool(origin),
-        request,
-        attempt,
-      );
+      return await this.#send(usesHttp2 ? pool : this.#createPool(origin), request, attempt);
     } finally {
       deadline.cancel();
     }
