@@ -4,7 +4,9 @@
 const SHORT_STEM = /^(?:qu|[^aeiou])*[aeiou][^aeiouwxy]$/;
 /** Whether a longer stem doubles its last letter depends on stress: `committed`, but `visited`. */
 const MAY_DOUBLE = /[^aeiou][aeiou][glmnprt]$/;
-const DOUBLED = /..([bdgmnprt])\1$|[aeiou].+[eo]ll$/;
+const DOUBLED = /..([bdgmnprt])\1$/;
+/** British spelling doubles the `l` of a longer stem, as in `labelled` and `dialled`, and American spelling may not. */
+const EITHER_L = /^(.*(?:[aeiouy][^aeiou]+[aeo]|(?<!^s?q)[iu][ae]|ci)l)l?$/;
 const TAKES_ES = /(?:[sxzo]|[cs]h)$/;
 const VOWEL = /[aeiouy]/;
 /** Common words whose apparent stem is an unrelated word. */
@@ -32,7 +34,8 @@ function deriveForms(word: string): readonly string[] {
 
 /** Returns the verbs that can have this stem before `ed` or `ing`. */
 function listBases(stem: string): readonly string[] {
-  if (DOUBLED.test(stem)) return [stem, stem.slice(0, -1)];
+  if (DOUBLED.test(stem) || (stem.endsWith('ll') && EITHER_L.test(stem)))
+    return [stem, stem.slice(0, -1)];
   if (SHORT_STEM.test(stem)) return [`${stem}e`];
   return /(?:[aiowxy]|[^aeiou][dkp])$/.test(stem) && !/y.$/.test(stem)
     ? [stem]
@@ -58,5 +61,7 @@ function listPresentForms(base: string): readonly string[] {
 }
 
 function listParticiples(stem: string): readonly string[] {
-  return [`${stem}ed`, `${stem}ing`];
+  const single = EITHER_L.exec(stem)?.[1];
+  const spellings = single === undefined ? [stem] : [single, `${single}l`];
+  return spellings.flatMap((each) => [`${each}ed`, `${each}ing`]);
 }
