@@ -45,6 +45,8 @@ export const QUERY = {
   'Link.Quarantine': 60,
   'Link.Shared': 61,
   'Link.Roster': 62,
+  'Link.Typing': 63,
+  'Link.StopPreview': 64,
 } as const;
 
 /**

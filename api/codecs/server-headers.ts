@@ -25,7 +25,7 @@ interface HeaderRule {
    * - `message`, `messages`: the broker deduplicates each message, which also works without PostgreSQL. The media
    *   service deduplicates an upload.
    * - `session`: a retry gets the same session. Stored tokens could expire before they are replayed.
-   * - `read`: the call changes nothing.
+   * - `read`: the call stores nothing.
    */
   readonly key: 'stored' | 'message' | 'messages' | 'session' | 'read';
   /**
@@ -69,6 +69,7 @@ const HEADER_RULES: Readonly<Record<string, HeaderRule>> = {
   removeMembers: VERSIONED_WRITE,
   sendMessage: { key: 'message', condition: 'none' },
   batchSendMessages: { key: 'messages', condition: 'none' },
+  sendTyping: READ,
   listMessages: READ,
   getUnreadCounts: READ,
   getMessage: READ,

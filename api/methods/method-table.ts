@@ -146,6 +146,8 @@ const TABLE = {
   'Reports.Create': { handler: 'gateway', callers: 'signed-in', feature: 'reports', outage: 'grace', applications: 'allowed' },
 
   'Messages.Send': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, sendOnlyBots: true, applications: 'allowed' },
+  'Messages.SendTyping': { handler: 'gateway', callers: 'signed-in', feature: 'typing', outage: 'grace', sendOnlyBots: true },
+  'Messages.StopPreview': { handler: 'gateway', callers: 'signed-in', feature: 'typing', outage: 'grace', guests: true, applications: 'allowed' },
   'Messages.List': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, paged: true, applications: 'allowed' },
   'Messages.ListRows': { handler: 'store', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, paged: true, applications: 'allowed' },
   'Messages.Report': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
@@ -265,6 +267,7 @@ const TABLE = {
   'Server.RemoveMembers': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['conversations:write'] },
   'Server.SendMessage': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:send'] },
   'Server.BatchSendMessages': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:send'] },
+  'Server.SendTyping': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:send'] },
   'Server.ListMessages': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:read'] },
   'Server.GetUnreadCounts': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:read'] },
   'Server.GetMessage': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['messages:read'] },

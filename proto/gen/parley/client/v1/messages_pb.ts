@@ -17,7 +17,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/messages.proto.
  */
 export const file_parley_client_v1_messages: GenFile = /*@__PURE__*/
-  fileDesc("Ch9wYXJsZXkvY2xpZW50L3YxL21lc3NhZ2VzLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIqQBCgtTZW5kUmVxdWVzdBIKCgJ0bxgBIAEoCRIRCglvdXRib3hfaWQYAiABKAkSEgoKY2xpZW50X3NlcRgDIAEoAxINCgVhZnRlchgEIAEoAxIZChFjbGllbnRfbWVzc2FnZV9pZBgFIAEoCRIgCgRib2R5GAYgASgLMhIucGFybGV5LnYxLkNvbnRlbnQSFgoOa25vd25fc2VxdWVuY2UYByABKAMiegoGQ29tbWl0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoAxISCgptZXNzYWdlX2lkGAMgASgJEg8KB3RpbWVfbXMYBCABKAMSDgoGcXVldWVkGAUgASgFEhAKCHJlcGxheWVkGAYgASgIIvgBChNMaXN0TWVzc2FnZXNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRITCgZiZWZvcmUYAiABKANIAIgBARISCgVhZnRlchgDIAEoA0gBiAEBEhMKBmFyb3VuZBgEIAEoA0gCiAEBEhcKCmF0X3RpbWVfbXMYBSABKANIA4gBARINCgVsaW1pdBgGIAEoBRIPCgdzYW1wbGVzGAcgASgFEhUKCHNlcXVlbmNlGAggASgDSASIAQFCCQoHX2JlZm9yZUIICgZfYWZ0ZXJCCQoHX2Fyb3VuZEINCgtfYXRfdGltZV9tc0ILCglfc2VxdWVuY2UioAEKFExpc3RNZXNzYWdlc1Jlc3BvbnNlEiQKCG1lc3NhZ2VzGAEgAygLMhIucGFybGV5LnYxLk1lc3NhZ2USDQoFYXNfb2YYAiABKAMSDQoFZmlyc3QYAyABKAMSDAoEaGVhZBgEIAEoAxIpCgdzYW1wbGVzGAUgAygLMhgucGFybGV5LmNsaWVudC52MS5TYW1wbGUSCwoDY3V0GAYgASgIIisKBlNhbXBsZRIQCghzZXF1ZW5jZRgBIAEoAxIPCgd0aW1lX21zGAIgASgDIuIBChVTZWFyY2hNZXNzYWdlc1JlcXVlc3QSDQoFcXVlcnkYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEhYKDnNlbmRlcl91c2VyX2lkGAMgASgJEgwKBGtpbmQYBCABKAkSFAoMZnJvbV90aW1lX21zGAUgASgDEhUKDXVudGlsX3RpbWVfbXMYBiABKAMSDQoFb3JkZXIYByABKAkSEQoJcGFnZV9zaXplGAggASgFEhIKCnBhZ2VfdG9rZW4YCSABKAkSGAoQaW5jbHVkZV9jaGFubmVscxgKIAEoCCKDAQoWU2VhcmNoTWVzc2FnZXNSZXNwb25zZRIpCgRoaXRzGAEgAygLMhsucGFybGV5LmNsaWVudC52MS5TZWFyY2hIaXQSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJEhEKCXRydW5jYXRlZBgDIAEoCBISCgppbmNvbXBsZXRlGAQgASgIIt0BCglTZWFyY2hIaXQSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgDEhYKDnNlbmRlcl91c2VyX2lkGAMgASgJEg8KB3RpbWVfbXMYBCABKAMSDwoHc25pcHBldBgFIAEoCRIvCgpoaWdobGlnaHRzGAYgAygLMhsucGFybGV5LmNsaWVudC52MS5IaWdobGlnaHQSJAoFbWVkaWEYByADKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudBIUCgxjaGFubmVsX25hbWUYCCABKAkiKwoJSGlnaGxpZ2h0Eg4KBm9mZnNldBgBIAEoBRIOCgZsZW5ndGgYAiABKAUiXAoPTGlzdFJvd3NSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIhCgZjdXJzb3IYAiABKAsyES5wYXJsZXkudjEuQ3Vyc29yEg0KBWxpbWl0GAMgASgFImEKEExpc3RSb3dzUmVzcG9uc2USHAoEcm93cxgBIAMoCzIOLnBhcmxleS52MS5Sb3cSIQoGY3Vyc29yGAIgASgLMhEucGFybGV5LnYxLkN1cnNvchIMCgRoZWFkGAMgASgDIkcKC1JlY2VpcHRNYXJrEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIQCghzZXF1ZW5jZRgDIAEoAyJuCg1SZXBvcnRSZXF1ZXN0EjAKCWRlbGl2ZXJlZBgBIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsSKwoEcmVhZBgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsiEAoOUmVwb3J0UmVzcG9uc2UiQAoTTGlzdFJlY2VpcHRzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAMiZgoUTGlzdFJlY2VpcHRzUmVzcG9uc2USKAoGY291bnRzGAEgASgLMhgucGFybGV5LnYxLlJlY2VpcHRDb3VudHMSJAoIcmVjZWlwdHMYAiADKAsyEi5wYXJsZXkudjEuUmVjZWlwdCJ3ChRMaXN0UmVhY3Rpb25zUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAMSDQoFZW1vamkYAyABKAkSEQoJcGFnZV9zaXplGAQgASgFEhIKCnBhZ2VfdG9rZW4YBSABKAkiXQoVTGlzdFJlYWN0aW9uc1Jlc3BvbnNlEisKCHJlYWN0b3JzGAEgAygLMhkucGFybGV5LmNsaWVudC52MS5SZWFjdG9yEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSIqCgdSZWFjdG9yEg8KB3VzZXJfaWQYASABKAkSDgoGZW1vamlzGAIgAygJMvAHCg9NZXNzYWdlc1NlcnZpY2USbwoEU2VuZBIdLnBhcmxleS5jbGllbnQudjEuU2VuZFJlcXVlc3QaGC5wYXJsZXkuY2xpZW50LnYxLkNvbW1pdCIukrUYKgoEUE9TVBIfL3YxL2NvbnZlcnNhdGlvbnMve3RvfS9tZXNzYWdlcxjJARKRAQoETGlzdBIlLnBhcmxleS5jbGllbnQudjEuTGlzdE1lc3NhZ2VzUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdE1lc3NhZ2VzUmVzcG9uc2UiOpACAZK1GDMKA0dFVBIsL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVzc2FnZXMSiQEKCExpc3RSb3dzEiEucGFybGV5LmNsaWVudC52MS5MaXN0Um93c1JlcXVlc3QaIi5wYXJsZXkuY2xpZW50LnYxLkxpc3RSb3dzUmVzcG9uc2UiNpACAZK1GC8KA0dFVBIoL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vcm93cxJoCgZSZXBvcnQSHy5wYXJsZXkuY2xpZW50LnYxLlJlcG9ydFJlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLlJlcG9ydFJlc3BvbnNlIhuStRgXCgRQT1NUEgwvdjEvcmVjZWlwdHMYzAESrQEKDExpc3RSZWNlaXB0cxIlLnBhcmxleS5jbGllbnQudjEuTGlzdFJlY2VpcHRzUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdFJlY2VpcHRzUmVzcG9uc2UiTpACAZK1GEcKA0dFVBJAL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVzc2FnZXMve3NlcXVlbmNlfS9yZWNlaXB0cxKxAQoNTGlzdFJlYWN0aW9ucxImLnBhcmxleS5jbGllbnQudjEuTGlzdFJlYWN0aW9uc1JlcXVlc3QaJy5wYXJsZXkuY2xpZW50LnYxLkxpc3RSZWFjdGlvbnNSZXNwb25zZSJPkAIBkrUYSAoDR0VUEkEvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZXNzYWdlcy97c2VxdWVuY2V9L3JlYWN0aW9ucxJ+CgZTZWFyY2gSJy5wYXJsZXkuY2xpZW50LnYxLlNlYXJjaE1lc3NhZ2VzUmVxdWVzdBooLnBhcmxleS5jbGllbnQudjEuU2VhcmNoTWVzc2FnZXNSZXNwb25zZSIhkAIBkrUYGgoDR0VUEhMvdjEvc2VhcmNoL21lc3NhZ2VzYgZwcm90bzM", [file_parley_v1_content, file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("Ch9wYXJsZXkvY2xpZW50L3YxL21lc3NhZ2VzLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIqQBCgtTZW5kUmVxdWVzdBIKCgJ0bxgBIAEoCRIRCglvdXRib3hfaWQYAiABKAkSEgoKY2xpZW50X3NlcRgDIAEoAxINCgVhZnRlchgEIAEoAxIZChFjbGllbnRfbWVzc2FnZV9pZBgFIAEoCRIgCgRib2R5GAYgASgLMhIucGFybGV5LnYxLkNvbnRlbnQSFgoOa25vd25fc2VxdWVuY2UYByABKAMiegoGQ29tbWl0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoAxISCgptZXNzYWdlX2lkGAMgASgJEg8KB3RpbWVfbXMYBCABKAMSDgoGcXVldWVkGAUgASgFEhAKCHJlcGxheWVkGAYgASgIIvgBChNMaXN0TWVzc2FnZXNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRITCgZiZWZvcmUYAiABKANIAIgBARISCgVhZnRlchgDIAEoA0gBiAEBEhMKBmFyb3VuZBgEIAEoA0gCiAEBEhcKCmF0X3RpbWVfbXMYBSABKANIA4gBARINCgVsaW1pdBgGIAEoBRIPCgdzYW1wbGVzGAcgASgFEhUKCHNlcXVlbmNlGAggASgDSASIAQFCCQoHX2JlZm9yZUIICgZfYWZ0ZXJCCQoHX2Fyb3VuZEINCgtfYXRfdGltZV9tc0ILCglfc2VxdWVuY2UioAEKFExpc3RNZXNzYWdlc1Jlc3BvbnNlEiQKCG1lc3NhZ2VzGAEgAygLMhIucGFybGV5LnYxLk1lc3NhZ2USDQoFYXNfb2YYAiABKAMSDQoFZmlyc3QYAyABKAMSDAoEaGVhZBgEIAEoAxIpCgdzYW1wbGVzGAUgAygLMhgucGFybGV5LmNsaWVudC52MS5TYW1wbGUSCwoDY3V0GAYgASgIIisKBlNhbXBsZRIQCghzZXF1ZW5jZRgBIAEoAxIPCgd0aW1lX21zGAIgASgDIuIBChVTZWFyY2hNZXNzYWdlc1JlcXVlc3QSDQoFcXVlcnkYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEhYKDnNlbmRlcl91c2VyX2lkGAMgASgJEgwKBGtpbmQYBCABKAkSFAoMZnJvbV90aW1lX21zGAUgASgDEhUKDXVudGlsX3RpbWVfbXMYBiABKAMSDQoFb3JkZXIYByABKAkSEQoJcGFnZV9zaXplGAggASgFEhIKCnBhZ2VfdG9rZW4YCSABKAkSGAoQaW5jbHVkZV9jaGFubmVscxgKIAEoCCKDAQoWU2VhcmNoTWVzc2FnZXNSZXNwb25zZRIpCgRoaXRzGAEgAygLMhsucGFybGV5LmNsaWVudC52MS5TZWFyY2hIaXQSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJEhEKCXRydW5jYXRlZBgDIAEoCBISCgppbmNvbXBsZXRlGAQgASgIIt0BCglTZWFyY2hIaXQSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgDEhYKDnNlbmRlcl91c2VyX2lkGAMgASgJEg8KB3RpbWVfbXMYBCABKAMSDwoHc25pcHBldBgFIAEoCRIvCgpoaWdobGlnaHRzGAYgAygLMhsucGFybGV5LmNsaWVudC52MS5IaWdobGlnaHQSJAoFbWVkaWEYByADKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudBIUCgxjaGFubmVsX25hbWUYCCABKAkiKwoJSGlnaGxpZ2h0Eg4KBm9mZnNldBgBIAEoBRIOCgZsZW5ndGgYAiABKAUiXAoPTGlzdFJvd3NSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIhCgZjdXJzb3IYAiABKAsyES5wYXJsZXkudjEuQ3Vyc29yEg0KBWxpbWl0GAMgASgFImEKEExpc3RSb3dzUmVzcG9uc2USHAoEcm93cxgBIAMoCzIOLnBhcmxleS52MS5Sb3cSIQoGY3Vyc29yGAIgASgLMhEucGFybGV5LnYxLkN1cnNvchIMCgRoZWFkGAMgASgDIkcKC1JlY2VpcHRNYXJrEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIQCghzZXF1ZW5jZRgDIAEoAyJuCg1SZXBvcnRSZXF1ZXN0EjAKCWRlbGl2ZXJlZBgBIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsSKwoEcmVhZBgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsiEAoOUmVwb3J0UmVzcG9uc2UiQAoTTGlzdFJlY2VpcHRzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAMiZgoUTGlzdFJlY2VpcHRzUmVzcG9uc2USKAoGY291bnRzGAEgASgLMhgucGFybGV5LnYxLlJlY2VpcHRDb3VudHMSJAoIcmVjZWlwdHMYAiADKAsyEi5wYXJsZXkudjEuUmVjZWlwdCJ3ChRMaXN0UmVhY3Rpb25zUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAMSDQoFZW1vamkYAyABKAkSEQoJcGFnZV9zaXplGAQgASgFEhIKCnBhZ2VfdG9rZW4YBSABKAkiXQoVTGlzdFJlYWN0aW9uc1Jlc3BvbnNlEisKCHJlYWN0b3JzGAEgAygLMhkucGFybGV5LmNsaWVudC52MS5SZWFjdG9yEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSIqCgdSZWFjdG9yEg8KB3VzZXJfaWQYASABKAkSDgoGZW1vamlzGAIgAygJIn0KEVNlbmRUeXBpbmdSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIZChFjbGllbnRfbWVzc2FnZV9pZBgCIAEoCRIQCghtYXJrZG93bhgDIAEoCRITCgt0aHJlYWRfcm9vdBgEIAEoAxINCgVzdGF0ZRgFIAEoCSJsChJTZW5kVHlwaW5nUmVzcG9uc2USFgoOc3RvcF9yZXF1ZXN0ZWQYASABKAgSEwoLdGV4dF9oaWRkZW4YAiABKAgSEwoLaW50ZXJ2YWxfbXMYAyABKAUSFAoMYWxyZWFkeV9zZW50GAQgASgIIlkKElN0b3BQcmV2aWV3UmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIZChFjbGllbnRfbWVzc2FnZV9pZBgDIAEoCSIVChNTdG9wUHJldmlld1Jlc3BvbnNlMp8KCg9NZXNzYWdlc1NlcnZpY2USbwoEU2VuZBIdLnBhcmxleS5jbGllbnQudjEuU2VuZFJlcXVlc3QaGC5wYXJsZXkuY2xpZW50LnYxLkNvbW1pdCIukrUYKgoEUE9TVBIfL3YxL2NvbnZlcnNhdGlvbnMve3RvfS9tZXNzYWdlcxjJARKPAQoKU2VuZFR5cGluZxIjLnBhcmxleS5jbGllbnQudjEuU2VuZFR5cGluZ1JlcXVlc3QaJC5wYXJsZXkuY2xpZW50LnYxLlNlbmRUeXBpbmdSZXNwb25zZSI2krUYMgoEUE9TVBIqL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vdHlwaW5nEpoBCgtTdG9wUHJldmlldxIkLnBhcmxleS5jbGllbnQudjEuU3RvcFByZXZpZXdSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5TdG9wUHJldmlld1Jlc3BvbnNlIj6StRg6CgRQT1NUEi8vdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS90eXBpbmc6c3RvcBjMARKRAQoETGlzdBIlLnBhcmxleS5jbGllbnQudjEuTGlzdE1lc3NhZ2VzUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdE1lc3NhZ2VzUmVzcG9uc2UiOpACAZK1GDMKA0dFVBIsL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVzc2FnZXMSiQEKCExpc3RSb3dzEiEucGFybGV5LmNsaWVudC52MS5MaXN0Um93c1JlcXVlc3QaIi5wYXJsZXkuY2xpZW50LnYxLkxpc3RSb3dzUmVzcG9uc2UiNpACAZK1GC8KA0dFVBIoL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vcm93cxJoCgZSZXBvcnQSHy5wYXJsZXkuY2xpZW50LnYxLlJlcG9ydFJlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLlJlcG9ydFJlc3BvbnNlIhuStRgXCgRQT1NUEgwvdjEvcmVjZWlwdHMYzAESrQEKDExpc3RSZWNlaXB0cxIlLnBhcmxleS5jbGllbnQudjEuTGlzdFJlY2VpcHRzUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdFJlY2VpcHRzUmVzcG9uc2UiTpACAZK1GEcKA0dFVBJAL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVzc2FnZXMve3NlcXVlbmNlfS9yZWNlaXB0cxKxAQoNTGlzdFJlYWN0aW9ucxImLnBhcmxleS5jbGllbnQudjEuTGlzdFJlYWN0aW9uc1JlcXVlc3QaJy5wYXJsZXkuY2xpZW50LnYxLkxpc3RSZWFjdGlvbnNSZXNwb25zZSJPkAIBkrUYSAoDR0VUEkEvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZXNzYWdlcy97c2VxdWVuY2V9L3JlYWN0aW9ucxJ+CgZTZWFyY2gSJy5wYXJsZXkuY2xpZW50LnYxLlNlYXJjaE1lc3NhZ2VzUmVxdWVzdBooLnBhcmxleS5jbGllbnQudjEuU2VhcmNoTWVzc2FnZXNSZXNwb25zZSIhkAIBkrUYGgoDR0VUEhMvdjEvc2VhcmNoL21lc3NhZ2VzYgZwcm90bzM", [file_parley_v1_content, file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.SendRequest
@@ -708,6 +708,133 @@ export const ReactorSchema: GenMessage<Reactor> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_messages, 18);
 
 /**
+ * @generated from message parley.client.v1.SendTypingRequest
+ */
+export type SendTypingRequest = Message<"parley.client.v1.SendTypingRequest"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+
+  /**
+   * The UUID of the message that will replace the preview. Required with `markdown` or `threadRoot`.
+   *
+   * @generated from field: string client_message_id = 2;
+   */
+  clientMessageId: string;
+
+  /**
+   * The whole text so far, of up to 8,000 code points.
+   *
+   * @generated from field: string markdown = 3;
+   */
+  markdown: string;
+
+  /**
+   * The sequence of the thread's root, if the message will be a thread reply.
+   *
+   * @generated from field: int64 thread_root = 4;
+   */
+  threadRoot: bigint;
+
+  /**
+   * One of: typing, stopped. Defaults to typing.
+   *
+   * @generated from field: string state = 5;
+   */
+  state: string;
+};
+
+/**
+ * Describes the message parley.client.v1.SendTypingRequest.
+ * Use `create(SendTypingRequestSchema)` to create a new message.
+ */
+export const SendTypingRequestSchema: GenMessage<SendTypingRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_messages, 19);
+
+/**
+ * @generated from message parley.client.v1.SendTypingResponse
+ */
+export type SendTypingResponse = Message<"parley.client.v1.SendTypingResponse"> & {
+  /**
+   * True if a reader requested a stop. Send the text that you have as the message.
+   *
+   * @generated from field: bool stop_requested = 1;
+   */
+  stopRequested: boolean;
+
+  /**
+   * True if readers cannot see the text at the moment. Continue to send updates.
+   *
+   * @generated from field: bool text_hidden = 2;
+   */
+  textHidden: boolean;
+
+  /**
+   * How long to wait before the next update.
+   *
+   * @generated from field: int32 interval_ms = 3;
+   */
+  intervalMs: number;
+
+  /**
+   * True if the message is already stored, so readers see no preview.
+   *
+   * @generated from field: bool already_sent = 4;
+   */
+  alreadySent: boolean;
+};
+
+/**
+ * Describes the message parley.client.v1.SendTypingResponse.
+ * Use `create(SendTypingResponseSchema)` to create a new message.
+ */
+export const SendTypingResponseSchema: GenMessage<SendTypingResponse> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_messages, 20);
+
+/**
+ * @generated from message parley.client.v1.StopPreviewRequest
+ */
+export type StopPreviewRequest = Message<"parley.client.v1.StopPreviewRequest"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+
+  /**
+   * The `userId` of the preview's `typing` frame.
+   *
+   * @generated from field: string user_id = 2;
+   */
+  userId: string;
+
+  /**
+   * @generated from field: string client_message_id = 3;
+   */
+  clientMessageId: string;
+};
+
+/**
+ * Describes the message parley.client.v1.StopPreviewRequest.
+ * Use `create(StopPreviewRequestSchema)` to create a new message.
+ */
+export const StopPreviewRequestSchema: GenMessage<StopPreviewRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_messages, 21);
+
+/**
+ * @generated from message parley.client.v1.StopPreviewResponse
+ */
+export type StopPreviewResponse = Message<"parley.client.v1.StopPreviewResponse"> & {
+};
+
+/**
+ * Describes the message parley.client.v1.StopPreviewResponse.
+ * Use `create(StopPreviewResponseSchema)` to create a new message.
+ */
+export const StopPreviewResponseSchema: GenMessage<StopPreviewResponse> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_messages, 22);
+
+/**
  * Sends, lists and searches messages, and handles receipts and reactions.
  *
  * @generated from service parley.client.v1.MessagesService
@@ -806,6 +933,46 @@ export const MessagesService: GenService<{
     methodKind: "unary";
     input: typeof SendRequestSchema;
     output: typeof CommitSchema;
+  },
+  /**
+   * Shows that the calling bot is typing, optionally with a [live preview](docs/build/live-previews.md) of its message.
+   * Nothing is stored. Users send `typing` frames on the live connection instead.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk/typing
+   * { "clientMessageId": "5d0c1f0e-7b1a-4c55-9d53-0a4f6f1f2b77", "markdown": "The coin shows **he" }
+   *
+   * 200
+   * { "intervalMs": 200 }
+   * ```
+   *
+   * Errors: `SCOPE_REQUIRED` (the caller is not a bot), `NOT_A_MEMBER`, `ROLE_REQUIRED`, `BLOCKED`,
+   * `CONVERSATION_CLOSED`, `BAD_TEXT`, `MESSAGE_UNKNOWN` (for `threadRoot`).
+   *
+   * @generated from rpc parley.client.v1.MessagesService.SendTyping
+   */
+  sendTyping: {
+    methodKind: "unary";
+    input: typeof SendTypingRequestSchema;
+    output: typeof SendTypingResponseSchema;
+  },
+  /**
+   * Requests that the sender of a live preview stop writing. You must be allowed to send to the conversation. The call
+   * also succeeds if the preview has ended.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk/typing:stop
+   * { "userId": "usr_coin", "clientMessageId": "5d0c1f0e-7b1a-4c55-9d53-0a4f6f1f2b77" }
+   *
+   * 204
+   * ```
+   *
+   * @generated from rpc parley.client.v1.MessagesService.StopPreview
+   */
+  stopPreview: {
+    methodKind: "unary";
+    input: typeof StopPreviewRequestSchema;
+    output: typeof StopPreviewResponseSchema;
   },
   /**
    * Lists messages in their current state, oldest first. Edits and deletions are not listed separately, but a group's

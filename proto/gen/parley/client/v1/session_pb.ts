@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/session.proto.
  */
 export const file_parley_client_v1_session: GenFile = /*@__PURE__*/
-  fileDesc("Ch5wYXJsZXkvY2xpZW50L3YxL3Nlc3Npb24ucHJvdG8SEHBhcmxleS5jbGllbnQudjEiQQoLT3BlblJlcXVlc3QSCgoCaWQYASABKAMSJgoFaGVsbG8YAiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLkhlbGxvIkIKDE9wZW5SZXNwb25zZRIKCgJpZBgBIAEoAxImCgVyZWFkeRgCIAEoCzIXLnBhcmxleS5jbGllbnQudjEuUmVhZHkiRAoLUG9sbFJlcXVlc3QSFQoNY29ubmVjdGlvbl9pZBgBIAEoCRINCgVhZnRlchgCIAEoAxIPCgd3YWl0X21zGAMgASgDIksKDFBvbGxSZXNwb25zZRItCgZmcmFtZXMYASADKAsyHS5wYXJsZXkuY2xpZW50LnYxLlNlcnZlckZyYW1lEgwKBGxhc3QYAiABKAMiVQoNU3VibWl0UmVxdWVzdBIVCg1jb25uZWN0aW9uX2lkGAEgASgJEi0KBmZyYW1lcxgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuQ2xpZW50RnJhbWUiPwoOU3VibWl0UmVzcG9uc2USLQoGZnJhbWVzGAEgAygLMh0ucGFybGV5LmNsaWVudC52MS5TZXJ2ZXJGcmFtZSLeAwoLQ2xpZW50RnJhbWUSCgoCaWQYASABKAMSJgoFaGVsbG8YAiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLkhlbGxvEisKBHNlbmQYAyABKAsyHS5wYXJsZXkuY2xpZW50LnYxLlNlbmRSZXF1ZXN0EiQKBGNhbGwYBCABKAsyFi5wYXJsZXkuY2xpZW50LnYxLkNhbGwSMAoHcmVjZWlwdBgFIAEoCzIfLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdFJlcG9ydBIoCgZ0eXBpbmcYBiABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlR5cGluZxImCgVmb2N1cxgHIAEoCzIXLnBhcmxleS5jbGllbnQudjEuRm9jdXMSKgoEYXV0aBgIIAEoCzIcLnBhcmxleS5jbGllbnQudjEuQXV0aEFuc3dlchIkCgRwaW5nGAkgASgLMhYucGFybGV5LmNsaWVudC52MS5QaW5nEiQKBHBvbmcYCiABKAsyFi5wYXJsZXkuY2xpZW50LnYxLlBvbmcSIgoDYnllGAsgASgLMhUucGFybGV5LmNsaWVudC52MS5CeWUSKAoGb3V0YWdlGAwgASgLMhgucGFybGV5LmNsaWVudC52MS5PdXRhZ2UinQgKC1NlcnZlckZyYW1lEgoKAmlkGAEgASgDEiYKBXJlYWR5GAIgASgLMhcucGFybGV5LmNsaWVudC52MS5SZWFkeRIoCgZjb21taXQYAyABKAsyGC5wYXJsZXkuY2xpZW50LnYxLkNvbW1pdBIoCgZyZXN1bHQYBCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlJlc3VsdBImCgVlcnJvchgFIAEoCzIXLnBhcmxleS5jbGllbnQudjEuRXJyb3ISJAoEcm93cxgGIAEoCzIWLnBhcmxleS5jbGllbnQudjEuUm93cxImCgVoZWFkcxgHIAEoCzIXLnBhcmxleS5jbGllbnQudjEuSGVhZHMSNgoNY29udmVyc2F0aW9ucxgIIAEoCzIfLnBhcmxleS5jbGllbnQudjEuQ29udmVyc2F0aW9ucxIsCghyZWNlaXB0cxgJIAEoCzIaLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdHMSJgoFdG9rZW4YCiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLlRva2VuEjIKCHByZXNlbmNlGAsgASgLMiAucGFybGV5LmNsaWVudC52MS5QcmVzZW5jZVVwZGF0ZRIoCgZ0eXBpbmcYDCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlR5cGluZxIsCgZkZXZpY2UYDSABKAsyHC5wYXJsZXkuY2xpZW50LnYxLkRldmljZU1haWwSLQoJY2F1Z2h0X3VwGA4gASgLMhoucGFybGV5LmNsaWVudC52MS5DYXVnaHRVcBIiCgNnYXAYDyABKAsyFS5wYXJsZXkuY2xpZW50LnYxLkdhcBIkCgRmbG93GBAgASgLMhYucGFybGV5LmNsaWVudC52MS5GbG93EiYKBWRyYWluGBEgASgLMhcucGFybGV5LmNsaWVudC52MS5EcmFpbhIrCgRhdXRoGBIgASgLMh0ucGFybGV5LmNsaWVudC52MS5BdXRoV2FybmluZxImCgVjbG9zZRgTIAEoCzIXLnBhcmxleS5jbGllbnQudjEuQ2xvc2USJAoEcGluZxgUIAEoCzIWLnBhcmxleS5jbGllbnQudjEuUGluZxIkCgRwb25nGBUgASgLMhYucGFybGV5LmNsaWVudC52MS5Qb25nEiwKCGNvbnRhY3RzGBYgASgLMhoucGFybGV5LmNsaWVudC52MS5Db250YWN0cxIyCgt1bmF2YWlsYWJsZRgXIAEoCzIdLnBhcmxleS5jbGllbnQudjEuVW5hdmFpbGFibGUSJAoEaGludBgYIAEoCzIWLnBhcmxleS5jbGllbnQudjEuSGludBIsCghwcm9ncmVzcxgZIAEoCzIaLnBhcmxleS5jbGllbnQudjEuUHJvZ3Jlc3MiYAoFSGVsbG8SDQoFdG9rZW4YASABKAkSDAoEcHVzaBgCIAEoCRIQCghmZWF0dXJlcxgDIAMoCRIoCgZyZXN1bWUYBCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlJlc3VtZSJTCgZSZXN1bWUSEgoKc3luY190b2tlbhgBIAEoCRI1CgdjdXJzb3JzGAIgAygLMiQucGFybGV5LmNsaWVudC52MS5Db252ZXJzYXRpb25DdXJzb3IiTgoSQ29udmVyc2F0aW9uQ3Vyc29yEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIQCghzZXF1ZW5jZRgDIAEoAyLVAgoFUmVhZHkSFQoNY29ubmVjdGlvbl9pZBgBIAEoCRIPCgdyZXN1bWVkGAIgASgIEhUKDWZlYXR1cmVfbGV2ZWwYAyABKAUSFgoOc2VydmVyX3RpbWVfbXMYBCABKAMSGAoQcGluZ19pbnRlcnZhbF9tcxgFIAEoAxIoCgZsaW1pdHMYBiABKAsyGC5wYXJsZXkuY2xpZW50LnYxLkxpbWl0cxIuCglyZWNvbm5lY3QYByABKAsyGy5wYXJsZXkuY2xpZW50LnYxLlJlY29ubmVjdBIQCghmZWF0dXJlcxgIIAMoCRIPCgd1c2VyX2lkGAkgASgJEhEKCWRldmljZV9pZBgKIAEoCRINCgVlcG9jaBgLIAEoAxIUCgx0YWtlc19vdXRhZ2UYDCABKAgSFAoMcGFydGlhbF9zeW5jGA0gASgIEhAKCHByb2dyZXNzGA4gASgIIqoBCgZMaW1pdHMSFwoPZnJhbWVfYnl0ZXNfbWF4GAEgASgFEhkKEWNvbnRlbnRfYnl0ZXNfbWF4GAIgASgFEhwKFGJvZHlfY29kZV9wb2ludHNfbWF4GAMgASgFEhYKDnVuYW5zd2VyZWRfbWF4GAQgASgFEhsKE3NlbmRzX2luX2ZsaWdodF9tYXgYBSABKAUSGQoRZnJhbWVzX3Blcl9zZWNvbmQYBiABKAUiLAoJUmVjb25uZWN0Eg8KB2Jhc2VfbXMYASABKAMSDgoGbWF4X21zGAIgASgDIicKBENhbGwSDgoGbWV0aG9kGAEgASgJEg8KB3JlcXVlc3QYAiABKAwiGgoGUmVzdWx0EhAKCHJlc3BvbnNlGAEgASgMIswBCgVFcnJvchIMCgRjb2RlGAEgASgJEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnJlcXVlc3RfaWQYBCABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKAMSNwoIbWV0YWRhdGEYBiADKAsyJS5wYXJsZXkuY2xpZW50LnYxLkVycm9yLk1ldGFkYXRhRW50cnkaLwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjkKBFJvd3MSMQoFaXRlbXMYASADKAsyIi5wYXJsZXkuY2xpZW50LnYxLkNvbnZlcnNhdGlvblJvd3MiZgoQQ29udmVyc2F0aW9uUm93cxIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDQoFZXBvY2gYAiABKAMSDAoEaGVhZBgDIAEoAxIcCgRyb3dzGAQgAygLMg4ucGFybGV5LnYxLlJvdyIuCgVIZWFkcxIlCgVpdGVtcxgBIAMoCzIWLnBhcmxleS5jbGllbnQudjEuSGVhZCJ9CgRIZWFkEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIMCgRoZWFkGAMgASgDEhUKDW1lc3NhZ2VfY291bnQYBCABKAMSKAoMbGFzdF9tZXNzYWdlGAUgASgLMhIucGFybGV5LnYxLk1lc3NhZ2UiSAoNQ29udmVyc2F0aW9ucxImCgVpdGVtcxgBIAMoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SDwoHcmVtb3ZlZBgCIAMoCSLRAQoIUmVjZWlwdHMSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEisKBHBlZXIYAiABKAsyHS5wYXJsZXkuY2xpZW50LnYxLlBlZXJSZWNlaXB0EigKBmNvdW50cxgDIAMoCzIYLnBhcmxleS52MS5SZWNlaXB0Q291bnRzEiUKAm1lGAQgASgLMhkucGFybGV5LmNsaWVudC52MS5NeU1hcmtzEi4KBnRocmVhZBgFIAEoCzIeLnBhcmxleS5jbGllbnQudjEuVGhyZWFkVXBkYXRlIk0KDFRocmVhZFVwZGF0ZRIMCgRyb290GAEgASgDEiEKBnRocmVhZBgCIAEoCzIRLnBhcmxleS52MS5UaHJlYWQSDAoEaGVhZBgDIAEoAyJgCgtQZWVyUmVjZWlwdBIPCgd1c2VyX2lkGAEgASgJEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAIgASgDEhQKDHJlYWRfdGhyb3VnaBgDIAEoAxIPCgd0aW1lX21zGAQgASgDInUKB015TWFya3MSFAoMcmVhZF90aHJvdWdoGAEgASgDEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAIgASgDEhQKDHVucmVhZF9jb3VudBgDIAEoAxIVCg1tZW50aW9uX2NvdW50GAQgASgDEgwKBGhlYWQYBSABKAMihwEKDVJlY2VpcHRSZXBvcnQSFwoPZGV2aWNlX3Bvc2l0aW9uGAEgASgDEjAKCWRlbGl2ZXJlZBgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsSKwoEcmVhZBgDIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsiQQoGVHlwaW5nEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVzdGF0ZRgCIAEoCRIPCgd1c2VyX2lkGAMgASgJIi0KBUZvY3VzEhUKDWNvbnZlcnNhdGlvbnMYASADKAkSDQoFdXNlcnMYAiADKAkiGwoKQXV0aEFuc3dlchINCgV0b2tlbhgBIAEoCSIkCgtBdXRoV2FybmluZxIVCg1leHBpcmVzX2luX21zGAEgASgDIhsKBVRva2VuEhIKCnN5bmNfdG9rZW4YASABKAkiHgoIQ2F1Z2h0VXASEgoKc3luY190b2tlbhgBIAEoCSI/Cg5QcmVzZW5jZVVwZGF0ZRItCgV1c2VycxgBIAMoCzIeLnBhcmxleS5jbGllbnQudjEuVXNlclByZXNlbmNlImIKDFVzZXJQcmVzZW5jZRIPCgd1c2VyX2lkGAEgASgJEg4KBnN0YXR1cxgCIAEoCRIZChFsYXN0X3NlZW5fdGltZV9tcxgDIAEoAxIWCg51cGRhdGVfdGltZV9tcxgEIAEoAyItCghDb250YWN0cxIhCgVpdGVtcxgBIAMoCzISLnBhcmxleS52MS5Db250YWN0IiMKBEhpbnQSDQoFdG9waWMYASABKAkSDAoEZGF0YRgCIAEoCSIsCgpEZXZpY2VNYWlsEhAKCHBvc2l0aW9uGAEgASgDEgwKBGRhdGEYAiABKAwiaAoDR2FwEg0KBXNjb3BlGAEgASgJEhcKD2NvbnZlcnNhdGlvbl9pZBgCIAEoCRIMCgRmcm9tGAMgASgDEgwKBGhlYWQYBCABKAMSDgoGcmVhc29uGAUgASgJEg0KBWVwb2NoGAYgASgDIi0KBEZsb3cSDQoFc2NvcGUYASABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMYAiABKAMiIwoFRHJhaW4SGgoScmVjb25uZWN0X2FmdGVyX21zGAEgASgDIjYKBUNsb3NlEgwKBGNvZGUYASABKAUSDgoGcmVhc29uGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiBgoEUGluZyIGCgRQb25nIgUKA0J5ZSIUCgZPdXRhZ2USCgoCbXMYASABKAMiGQoIUHJvZ3Jlc3MSDQoFYnl0ZXMYASABKAUy3gMKDlNlc3Npb25TZXJ2aWNlEmMKBE9wZW4SHS5wYXJsZXkuY2xpZW50LnYxLk9wZW5SZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5PcGVuUmVzcG9uc2UiHJK1GBgKBFBPU1QSEC92MS9zZXNzaW9uOm9wZW4SYwoEUG9sbBIdLnBhcmxleS5jbGllbnQudjEuUG9sbFJlcXVlc3QaHi5wYXJsZXkuY2xpZW50LnYxLlBvbGxSZXNwb25zZSIckrUYGAoEUE9TVBIQL3YxL3Nlc3Npb246cG9sbBJrCgZTdWJtaXQSHy5wYXJsZXkuY2xpZW50LnYxLlN1Ym1pdFJlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLlN1Ym1pdFJlc3BvbnNlIh6StRgaCgRQT1NUEhIvdjEvc2Vzc2lvbjpzdWJtaXQSSAoGU3RyZWFtEh0ucGFybGV5LmNsaWVudC52MS5PcGVuUmVxdWVzdBodLnBhcmxleS5jbGllbnQudjEuU2VydmVyRnJhbWUwARJLCgdDb25uZWN0Eh0ucGFybGV5LmNsaWVudC52MS5DbGllbnRGcmFtZRodLnBhcmxleS5jbGllbnQudjEuU2VydmVyRnJhbWUoATABYgZwcm90bzM", [file_parley_client_v1_messages, file_parley_client_v1_sync, file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("Ch5wYXJsZXkvY2xpZW50L3YxL3Nlc3Npb24ucHJvdG8SEHBhcmxleS5jbGllbnQudjEiQQoLT3BlblJlcXVlc3QSCgoCaWQYASABKAMSJgoFaGVsbG8YAiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLkhlbGxvIkIKDE9wZW5SZXNwb25zZRIKCgJpZBgBIAEoAxImCgVyZWFkeRgCIAEoCzIXLnBhcmxleS5jbGllbnQudjEuUmVhZHkiRAoLUG9sbFJlcXVlc3QSFQoNY29ubmVjdGlvbl9pZBgBIAEoCRINCgVhZnRlchgCIAEoAxIPCgd3YWl0X21zGAMgASgDIksKDFBvbGxSZXNwb25zZRItCgZmcmFtZXMYASADKAsyHS5wYXJsZXkuY2xpZW50LnYxLlNlcnZlckZyYW1lEgwKBGxhc3QYAiABKAMiVQoNU3VibWl0UmVxdWVzdBIVCg1jb25uZWN0aW9uX2lkGAEgASgJEi0KBmZyYW1lcxgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuQ2xpZW50RnJhbWUiPwoOU3VibWl0UmVzcG9uc2USLQoGZnJhbWVzGAEgAygLMh0ucGFybGV5LmNsaWVudC52MS5TZXJ2ZXJGcmFtZSLeAwoLQ2xpZW50RnJhbWUSCgoCaWQYASABKAMSJgoFaGVsbG8YAiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLkhlbGxvEisKBHNlbmQYAyABKAsyHS5wYXJsZXkuY2xpZW50LnYxLlNlbmRSZXF1ZXN0EiQKBGNhbGwYBCABKAsyFi5wYXJsZXkuY2xpZW50LnYxLkNhbGwSMAoHcmVjZWlwdBgFIAEoCzIfLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdFJlcG9ydBIoCgZ0eXBpbmcYBiABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlR5cGluZxImCgVmb2N1cxgHIAEoCzIXLnBhcmxleS5jbGllbnQudjEuRm9jdXMSKgoEYXV0aBgIIAEoCzIcLnBhcmxleS5jbGllbnQudjEuQXV0aEFuc3dlchIkCgRwaW5nGAkgASgLMhYucGFybGV5LmNsaWVudC52MS5QaW5nEiQKBHBvbmcYCiABKAsyFi5wYXJsZXkuY2xpZW50LnYxLlBvbmcSIgoDYnllGAsgASgLMhUucGFybGV5LmNsaWVudC52MS5CeWUSKAoGb3V0YWdlGAwgASgLMhgucGFybGV5LmNsaWVudC52MS5PdXRhZ2UinQgKC1NlcnZlckZyYW1lEgoKAmlkGAEgASgDEiYKBXJlYWR5GAIgASgLMhcucGFybGV5LmNsaWVudC52MS5SZWFkeRIoCgZjb21taXQYAyABKAsyGC5wYXJsZXkuY2xpZW50LnYxLkNvbW1pdBIoCgZyZXN1bHQYBCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlJlc3VsdBImCgVlcnJvchgFIAEoCzIXLnBhcmxleS5jbGllbnQudjEuRXJyb3ISJAoEcm93cxgGIAEoCzIWLnBhcmxleS5jbGllbnQudjEuUm93cxImCgVoZWFkcxgHIAEoCzIXLnBhcmxleS5jbGllbnQudjEuSGVhZHMSNgoNY29udmVyc2F0aW9ucxgIIAEoCzIfLnBhcmxleS5jbGllbnQudjEuQ29udmVyc2F0aW9ucxIsCghyZWNlaXB0cxgJIAEoCzIaLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdHMSJgoFdG9rZW4YCiABKAsyFy5wYXJsZXkuY2xpZW50LnYxLlRva2VuEjIKCHByZXNlbmNlGAsgASgLMiAucGFybGV5LmNsaWVudC52MS5QcmVzZW5jZVVwZGF0ZRIoCgZ0eXBpbmcYDCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlR5cGluZxIsCgZkZXZpY2UYDSABKAsyHC5wYXJsZXkuY2xpZW50LnYxLkRldmljZU1haWwSLQoJY2F1Z2h0X3VwGA4gASgLMhoucGFybGV5LmNsaWVudC52MS5DYXVnaHRVcBIiCgNnYXAYDyABKAsyFS5wYXJsZXkuY2xpZW50LnYxLkdhcBIkCgRmbG93GBAgASgLMhYucGFybGV5LmNsaWVudC52MS5GbG93EiYKBWRyYWluGBEgASgLMhcucGFybGV5LmNsaWVudC52MS5EcmFpbhIrCgRhdXRoGBIgASgLMh0ucGFybGV5LmNsaWVudC52MS5BdXRoV2FybmluZxImCgVjbG9zZRgTIAEoCzIXLnBhcmxleS5jbGllbnQudjEuQ2xvc2USJAoEcGluZxgUIAEoCzIWLnBhcmxleS5jbGllbnQudjEuUGluZxIkCgRwb25nGBUgASgLMhYucGFybGV5LmNsaWVudC52MS5Qb25nEiwKCGNvbnRhY3RzGBYgASgLMhoucGFybGV5LmNsaWVudC52MS5Db250YWN0cxIyCgt1bmF2YWlsYWJsZRgXIAEoCzIdLnBhcmxleS5jbGllbnQudjEuVW5hdmFpbGFibGUSJAoEaGludBgYIAEoCzIWLnBhcmxleS5jbGllbnQudjEuSGludBIsCghwcm9ncmVzcxgZIAEoCzIaLnBhcmxleS5jbGllbnQudjEuUHJvZ3Jlc3MiYAoFSGVsbG8SDQoFdG9rZW4YASABKAkSDAoEcHVzaBgCIAEoCRIQCghmZWF0dXJlcxgDIAMoCRIoCgZyZXN1bWUYBCABKAsyGC5wYXJsZXkuY2xpZW50LnYxLlJlc3VtZSJTCgZSZXN1bWUSEgoKc3luY190b2tlbhgBIAEoCRI1CgdjdXJzb3JzGAIgAygLMiQucGFybGV5LmNsaWVudC52MS5Db252ZXJzYXRpb25DdXJzb3IiTgoSQ29udmVyc2F0aW9uQ3Vyc29yEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIQCghzZXF1ZW5jZRgDIAEoAyLVAgoFUmVhZHkSFQoNY29ubmVjdGlvbl9pZBgBIAEoCRIPCgdyZXN1bWVkGAIgASgIEhUKDWZlYXR1cmVfbGV2ZWwYAyABKAUSFgoOc2VydmVyX3RpbWVfbXMYBCABKAMSGAoQcGluZ19pbnRlcnZhbF9tcxgFIAEoAxIoCgZsaW1pdHMYBiABKAsyGC5wYXJsZXkuY2xpZW50LnYxLkxpbWl0cxIuCglyZWNvbm5lY3QYByABKAsyGy5wYXJsZXkuY2xpZW50LnYxLlJlY29ubmVjdBIQCghmZWF0dXJlcxgIIAMoCRIPCgd1c2VyX2lkGAkgASgJEhEKCWRldmljZV9pZBgKIAEoCRINCgVlcG9jaBgLIAEoAxIUCgx0YWtlc19vdXRhZ2UYDCABKAgSFAoMcGFydGlhbF9zeW5jGA0gASgIEhAKCHByb2dyZXNzGA4gASgIIqoBCgZMaW1pdHMSFwoPZnJhbWVfYnl0ZXNfbWF4GAEgASgFEhkKEWNvbnRlbnRfYnl0ZXNfbWF4GAIgASgFEhwKFGJvZHlfY29kZV9wb2ludHNfbWF4GAMgASgFEhYKDnVuYW5zd2VyZWRfbWF4GAQgASgFEhsKE3NlbmRzX2luX2ZsaWdodF9tYXgYBSABKAUSGQoRZnJhbWVzX3Blcl9zZWNvbmQYBiABKAUiLAoJUmVjb25uZWN0Eg8KB2Jhc2VfbXMYASABKAMSDgoGbWF4X21zGAIgASgDIicKBENhbGwSDgoGbWV0aG9kGAEgASgJEg8KB3JlcXVlc3QYAiABKAwiGgoGUmVzdWx0EhAKCHJlc3BvbnNlGAEgASgMIswBCgVFcnJvchIMCgRjb2RlGAEgASgJEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnJlcXVlc3RfaWQYBCABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKAMSNwoIbWV0YWRhdGEYBiADKAsyJS5wYXJsZXkuY2xpZW50LnYxLkVycm9yLk1ldGFkYXRhRW50cnkaLwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjkKBFJvd3MSMQoFaXRlbXMYASADKAsyIi5wYXJsZXkuY2xpZW50LnYxLkNvbnZlcnNhdGlvblJvd3MiZgoQQ29udmVyc2F0aW9uUm93cxIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDQoFZXBvY2gYAiABKAMSDAoEaGVhZBgDIAEoAxIcCgRyb3dzGAQgAygLMg4ucGFybGV5LnYxLlJvdyIuCgVIZWFkcxIlCgVpdGVtcxgBIAMoCzIWLnBhcmxleS5jbGllbnQudjEuSGVhZCJ9CgRIZWFkEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVlcG9jaBgCIAEoAxIMCgRoZWFkGAMgASgDEhUKDW1lc3NhZ2VfY291bnQYBCABKAMSKAoMbGFzdF9tZXNzYWdlGAUgASgLMhIucGFybGV5LnYxLk1lc3NhZ2UiSAoNQ29udmVyc2F0aW9ucxImCgVpdGVtcxgBIAMoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SDwoHcmVtb3ZlZBgCIAMoCSLRAQoIUmVjZWlwdHMSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEisKBHBlZXIYAiABKAsyHS5wYXJsZXkuY2xpZW50LnYxLlBlZXJSZWNlaXB0EigKBmNvdW50cxgDIAMoCzIYLnBhcmxleS52MS5SZWNlaXB0Q291bnRzEiUKAm1lGAQgASgLMhkucGFybGV5LmNsaWVudC52MS5NeU1hcmtzEi4KBnRocmVhZBgFIAEoCzIeLnBhcmxleS5jbGllbnQudjEuVGhyZWFkVXBkYXRlIk0KDFRocmVhZFVwZGF0ZRIMCgRyb290GAEgASgDEiEKBnRocmVhZBgCIAEoCzIRLnBhcmxleS52MS5UaHJlYWQSDAoEaGVhZBgDIAEoAyJgCgtQZWVyUmVjZWlwdBIPCgd1c2VyX2lkGAEgASgJEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAIgASgDEhQKDHJlYWRfdGhyb3VnaBgDIAEoAxIPCgd0aW1lX21zGAQgASgDInUKB015TWFya3MSFAoMcmVhZF90aHJvdWdoGAEgASgDEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAIgASgDEhQKDHVucmVhZF9jb3VudBgDIAEoAxIVCg1tZW50aW9uX2NvdW50GAQgASgDEgwKBGhlYWQYBSABKAMihwEKDVJlY2VpcHRSZXBvcnQSFwoPZGV2aWNlX3Bvc2l0aW9uGAEgASgDEjAKCWRlbGl2ZXJlZBgCIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsSKwoEcmVhZBgDIAMoCzIdLnBhcmxleS5jbGllbnQudjEuUmVjZWlwdE1hcmsicwoGVHlwaW5nEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRINCgVzdGF0ZRgCIAEoCRIPCgd1c2VyX2lkGAMgASgJEjAKB3ByZXZpZXcYBCABKAsyHy5wYXJsZXkuY2xpZW50LnYxLlR5cGluZ1ByZXZpZXciYQoNVHlwaW5nUHJldmlldxIZChFjbGllbnRfbWVzc2FnZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAUSEAoIbWFya2Rvd24YAyABKAkSEwoLdGhyZWFkX3Jvb3QYBCABKAMiLQoFRm9jdXMSFQoNY29udmVyc2F0aW9ucxgBIAMoCRINCgV1c2VycxgCIAMoCSIbCgpBdXRoQW5zd2VyEg0KBXRva2VuGAEgASgJIiQKC0F1dGhXYXJuaW5nEhUKDWV4cGlyZXNfaW5fbXMYASABKAMiGwoFVG9rZW4SEgoKc3luY190b2tlbhgBIAEoCSIeCghDYXVnaHRVcBISCgpzeW5jX3Rva2VuGAEgASgJIj8KDlByZXNlbmNlVXBkYXRlEi0KBXVzZXJzGAEgAygLMh4ucGFybGV5LmNsaWVudC52MS5Vc2VyUHJlc2VuY2UiYgoMVXNlclByZXNlbmNlEg8KB3VzZXJfaWQYASABKAkSDgoGc3RhdHVzGAIgASgJEhkKEWxhc3Rfc2Vlbl90aW1lX21zGAMgASgDEhYKDnVwZGF0ZV90aW1lX21zGAQgASgDIi0KCENvbnRhY3RzEiEKBWl0ZW1zGAEgAygLMhIucGFybGV5LnYxLkNvbnRhY3QiIwoESGludBINCgV0b3BpYxgBIAEoCRIMCgRkYXRhGAIgASgJIiwKCkRldmljZU1haWwSEAoIcG9zaXRpb24YASABKAMSDAoEZGF0YRgCIAEoDCJoCgNHYXASDQoFc2NvcGUYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEgwKBGZyb20YAyABKAMSDAoEaGVhZBgEIAEoAxIOCgZyZWFzb24YBSABKAkSDQoFZXBvY2gYBiABKAMiLQoERmxvdxINCgVzY29wZRgBIAEoCRIWCg5yZXRyeV9hZnRlcl9tcxgCIAEoAyIjCgVEcmFpbhIaChJyZWNvbm5lY3RfYWZ0ZXJfbXMYASABKAMiNgoFQ2xvc2USDAoEY29kZRgBIAEoBRIOCgZyZWFzb24YAiABKAkSDwoHbWVzc2FnZRgDIAEoCSIGCgRQaW5nIgYKBFBvbmciBQoDQnllIhQKBk91dGFnZRIKCgJtcxgBIAEoAyIZCghQcm9ncmVzcxINCgVieXRlcxgBIAEoBTLeAwoOU2Vzc2lvblNlcnZpY2USYwoET3BlbhIdLnBhcmxleS5jbGllbnQudjEuT3BlblJlcXVlc3QaHi5wYXJsZXkuY2xpZW50LnYxLk9wZW5SZXNwb25zZSIckrUYGAoEUE9TVBIQL3YxL3Nlc3Npb246b3BlbhJjCgRQb2xsEh0ucGFybGV5LmNsaWVudC52MS5Qb2xsUmVxdWVzdBoeLnBhcmxleS5jbGllbnQudjEuUG9sbFJlc3BvbnNlIhyStRgYCgRQT1NUEhAvdjEvc2Vzc2lvbjpwb2xsEmsKBlN1Ym1pdBIfLnBhcmxleS5jbGllbnQudjEuU3VibWl0UmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuU3VibWl0UmVzcG9uc2UiHpK1GBoKBFBPU1QSEi92MS9zZXNzaW9uOnN1Ym1pdBJICgZTdHJlYW0SHS5wYXJsZXkuY2xpZW50LnYxLk9wZW5SZXF1ZXN0Gh0ucGFybGV5LmNsaWVudC52MS5TZXJ2ZXJGcmFtZTABEksKB0Nvbm5lY3QSHS5wYXJsZXkuY2xpZW50LnYxLkNsaWVudEZyYW1lGh0ucGFybGV5LmNsaWVudC52MS5TZXJ2ZXJGcmFtZSgBMAFiBnByb3RvMw", [file_parley_client_v1_messages, file_parley_client_v1_sync, file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * The field numbers match ClientFrame.
@@ -406,7 +406,8 @@ export type Hello = Message<"parley.client.v1.Hello"> & {
   push: string;
 
   /**
-   * The optional protocol features that the client supports: partialSync, hints, progress. Unknown names are ignored.
+   * The optional protocol features that the client supports: partialSync, hints, progress, previews. Unknown names
+   * are ignored.
    *
    * @generated from field: repeated string features = 3;
    */
@@ -1029,6 +1030,13 @@ export type Typing = Message<"parley.client.v1.Typing"> & {
    * @generated from field: string user_id = 3;
    */
   userId: string;
+
+  /**
+   * Set by the server, in which case `state` applies only to this preview. Requires `previews`.
+   *
+   * @generated from field: parley.client.v1.TypingPreview preview = 4;
+   */
+  preview?: TypingPreview | undefined;
 };
 
 /**
@@ -1037,6 +1045,44 @@ export type Typing = Message<"parley.client.v1.Typing"> & {
  */
 export const TypingSchema: GenMessage<Typing> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_session, 27);
+
+/**
+ * The unfinished text of a message. The row with the same sender and `clientMessageId` replaces it.
+ *
+ * @generated from message parley.client.v1.TypingPreview
+ */
+export type TypingPreview = Message<"parley.client.v1.TypingPreview"> & {
+  /**
+   * @generated from field: string client_message_id = 1;
+   */
+  clientMessageId: string;
+
+  /**
+   * The number of UTF-16 code units to keep from the text that this connection has received: all of them, or 0.
+   *
+   * @generated from field: int32 offset = 2;
+   */
+  offset: number;
+
+  /**
+   * The text that follows `offset`.
+   *
+   * @generated from field: string markdown = 3;
+   */
+  markdown: string;
+
+  /**
+   * @generated from field: int64 thread_root = 4;
+   */
+  threadRoot: bigint;
+};
+
+/**
+ * Describes the message parley.client.v1.TypingPreview.
+ * Use `create(TypingPreviewSchema)` to create a new message.
+ */
+export const TypingPreviewSchema: GenMessage<TypingPreview> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_session, 28);
 
 /**
  * @generated from message parley.client.v1.Focus
@@ -1058,7 +1104,7 @@ export type Focus = Message<"parley.client.v1.Focus"> & {
  * Use `create(FocusSchema)` to create a new message.
  */
 export const FocusSchema: GenMessage<Focus> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 28);
+  messageDesc(file_parley_client_v1_session, 29);
 
 /**
  * @generated from message parley.client.v1.AuthAnswer
@@ -1075,7 +1121,7 @@ export type AuthAnswer = Message<"parley.client.v1.AuthAnswer"> & {
  * Use `create(AuthAnswerSchema)` to create a new message.
  */
 export const AuthAnswerSchema: GenMessage<AuthAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 29);
+  messageDesc(file_parley_client_v1_session, 30);
 
 /**
  * @generated from message parley.client.v1.AuthWarning
@@ -1092,7 +1138,7 @@ export type AuthWarning = Message<"parley.client.v1.AuthWarning"> & {
  * Use `create(AuthWarningSchema)` to create a new message.
  */
 export const AuthWarningSchema: GenMessage<AuthWarning> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 30);
+  messageDesc(file_parley_client_v1_session, 31);
 
 /**
  * @generated from message parley.client.v1.Token
@@ -1109,7 +1155,7 @@ export type Token = Message<"parley.client.v1.Token"> & {
  * Use `create(TokenSchema)` to create a new message.
  */
 export const TokenSchema: GenMessage<Token> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 31);
+  messageDesc(file_parley_client_v1_session, 32);
 
 /**
  * @generated from message parley.client.v1.CaughtUp
@@ -1126,7 +1172,7 @@ export type CaughtUp = Message<"parley.client.v1.CaughtUp"> & {
  * Use `create(CaughtUpSchema)` to create a new message.
  */
 export const CaughtUpSchema: GenMessage<CaughtUp> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 32);
+  messageDesc(file_parley_client_v1_session, 33);
 
 /**
  * @generated from message parley.client.v1.PresenceUpdate
@@ -1143,7 +1189,7 @@ export type PresenceUpdate = Message<"parley.client.v1.PresenceUpdate"> & {
  * Use `create(PresenceUpdateSchema)` to create a new message.
  */
 export const PresenceUpdateSchema: GenMessage<PresenceUpdate> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 33);
+  messageDesc(file_parley_client_v1_session, 34);
 
 /**
  * @generated from message parley.client.v1.UserPresence
@@ -1180,7 +1226,7 @@ export type UserPresence = Message<"parley.client.v1.UserPresence"> & {
  * Use `create(UserPresenceSchema)` to create a new message.
  */
 export const UserPresenceSchema: GenMessage<UserPresence> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 34);
+  messageDesc(file_parley_client_v1_session, 35);
 
 /**
  * The caller's contacts that changed, on this device or another.
@@ -1199,7 +1245,7 @@ export type Contacts = Message<"parley.client.v1.Contacts"> & {
  * Use `create(ContactsSchema)` to create a new message.
  */
 export const ContactsSchema: GenMessage<Contacts> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 35);
+  messageDesc(file_parley_client_v1_session, 36);
 
 /**
  * Some of the caller's data has changed. Hints are best-effort, so also fetch the data after you reconnect.
@@ -1227,7 +1273,7 @@ export type Hint = Message<"parley.client.v1.Hint"> & {
  * Use `create(HintSchema)` to create a new message.
  */
 export const HintSchema: GenMessage<Hint> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 36);
+  messageDesc(file_parley_client_v1_session, 37);
 
 /**
  * @generated from message parley.client.v1.DeviceMail
@@ -1249,7 +1295,7 @@ export type DeviceMail = Message<"parley.client.v1.DeviceMail"> & {
  * Use `create(DeviceMailSchema)` to create a new message.
  */
 export const DeviceMailSchema: GenMessage<DeviceMail> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 37);
+  messageDesc(file_parley_client_v1_session, 38);
 
 /**
  * @generated from message parley.client.v1.Gap
@@ -1295,7 +1341,7 @@ export type Gap = Message<"parley.client.v1.Gap"> & {
  * Use `create(GapSchema)` to create a new message.
  */
 export const GapSchema: GenMessage<Gap> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 38);
+  messageDesc(file_parley_client_v1_session, 39);
 
 /**
  * @generated from message parley.client.v1.Flow
@@ -1317,7 +1363,7 @@ export type Flow = Message<"parley.client.v1.Flow"> & {
  * Use `create(FlowSchema)` to create a new message.
  */
 export const FlowSchema: GenMessage<Flow> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 39);
+  messageDesc(file_parley_client_v1_session, 40);
 
 /**
  * @generated from message parley.client.v1.Drain
@@ -1334,7 +1380,7 @@ export type Drain = Message<"parley.client.v1.Drain"> & {
  * Use `create(DrainSchema)` to create a new message.
  */
 export const DrainSchema: GenMessage<Drain> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 40);
+  messageDesc(file_parley_client_v1_session, 41);
 
 /**
  * @generated from message parley.client.v1.Close
@@ -1363,7 +1409,7 @@ export type Close = Message<"parley.client.v1.Close"> & {
  * Use `create(CloseSchema)` to create a new message.
  */
 export const CloseSchema: GenMessage<Close> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 41);
+  messageDesc(file_parley_client_v1_session, 42);
 
 /**
  * @generated from message parley.client.v1.Ping
@@ -1376,7 +1422,7 @@ export type Ping = Message<"parley.client.v1.Ping"> & {
  * Use `create(PingSchema)` to create a new message.
  */
 export const PingSchema: GenMessage<Ping> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 42);
+  messageDesc(file_parley_client_v1_session, 43);
 
 /**
  * @generated from message parley.client.v1.Pong
@@ -1389,7 +1435,7 @@ export type Pong = Message<"parley.client.v1.Pong"> & {
  * Use `create(PongSchema)` to create a new message.
  */
 export const PongSchema: GenMessage<Pong> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 43);
+  messageDesc(file_parley_client_v1_session, 44);
 
 /**
  * @generated from message parley.client.v1.Bye
@@ -1402,7 +1448,7 @@ export type Bye = Message<"parley.client.v1.Bye"> & {
  * Use `create(ByeSchema)` to create a new message.
  */
 export const ByeSchema: GenMessage<Bye> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 44);
+  messageDesc(file_parley_client_v1_session, 45);
 
 /**
  * Reports how long the client was disconnected before this connection, while it was trying to connect and the device
@@ -1422,7 +1468,7 @@ export type Outage = Message<"parley.client.v1.Outage"> & {
  * Use `create(OutageSchema)` to create a new message.
  */
 export const OutageSchema: GenMessage<Outage> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 45);
+  messageDesc(file_parley_client_v1_session, 46);
 
 /**
  * Shows that the server is alive although its next frame may be late.
@@ -1443,7 +1489,7 @@ export type Progress = Message<"parley.client.v1.Progress"> & {
  * Use `create(ProgressSchema)` to create a new message.
  */
 export const ProgressSchema: GenMessage<Progress> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_session, 46);
+  messageDesc(file_parley_client_v1_session, 47);
 
 /**
  * Provides the live protocol to clients that cannot use WebSockets. A session is the equivalent of a WebSocket
