@@ -116,8 +116,8 @@ export const RECORD = {
    */
   account: 24,
   /**
-   * From a store to a gateway. Delivers a `typing` record. Payload: u32 handle count, the u32 handles, 16-byte user ID,
-   * u8 state.
+   * From a store to a gateway. Delivers a `typing` record. Payload: u32 handle count, the u32 handles, and the signal
+   * (typing-signal.ts).
    */
   typingOut: 25,
   /**

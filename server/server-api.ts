@@ -20,6 +20,7 @@ import { GroupMembers } from '../services/backend/server-api/group-members.ts';
 import { createMessageHandlers } from '../services/backend/server-api/message-handlers.ts';
 import { MessageSender } from '../services/backend/server-api/message-sender.ts';
 import { BackendFiles } from '../services/backend/server-api/backend-files.ts';
+import { SenderCache } from '../services/backend/server-api/sender-cache.ts';
 import { createUnreadHandlers } from '../services/backend/server-api/unread-handlers.ts';
 import { createModerationHandlers } from '../services/backend/server-api/moderation-handlers.ts';
 import { createQueryHandlers } from '../services/backend/server-api/query-handlers.ts';
@@ -93,6 +94,7 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
   });
   const context = createSendContext(config, cluster);
   const sender = new MessageSender({ store, media, context, accounts });
+  const typists = new SenderCache({ users, clock: REAL_CLOCK, timers: REAL_TIMERS });
   const files = new BackendFiles({ store, access, media, context });
   const releaseFiles = async (conversation: Uint8Array): Promise<void> =>
     media.mediaChanged({ conversation, sequence: 0 });
@@ -115,7 +117,7 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
     ...createConversationHandlers(conversations),
     ...createLifecycleHandlers(conversations),
     ...createMemberHandlers(conversations),
-    ...createMessageHandlers({ store, access, files, sender, users }),
+    ...createMessageHandlers({ store, access, files, sender, typists, users }),
     ...createUnreadHandlers({ store, access, users }),
     ...createModerationHandlers({ access, store, members, sender, users, clock: REAL_CLOCK }),
   };

@@ -31,6 +31,7 @@ import type { SyncPosition } from '../sync/sync-token.ts';
 import { THREAD_HANDLERS } from '../messages/thread-calls.ts';
 import { toReply, type Handlers, type Reply } from '../routines/handler.ts';
 import { MESSAGE_HANDLERS } from '../messages/message-calls.ts';
+import { TYPING_HANDLERS } from '../messages/typing-calls.ts';
 import { forwardRead } from '../conversations/forward-read.ts';
 import { invariant } from '../../core/invariant.ts';
 import { applyPolicy, needsPolicy } from '../policy/call-policy.ts';
@@ -70,6 +71,7 @@ const HANDLERS: Handlers<UserMethod> = {
   ...MEDIA_HANDLERS,
   ...MEMBER_SEARCH_HANDLERS,
   ...MESSAGE_HANDLERS,
+  ...TYPING_HANDLERS,
   ...PRESENCE_HANDLERS,
   ...THREAD_HANDLERS,
   'Keys.Put': putKeys,

@@ -223,7 +223,7 @@ function checkClientSeq(request: SendRequest, hasOutbox: boolean): void {
   if (after < 0 || after >= clientSeq) throw badField('after', 'must be less than clientSeq');
 }
 
-function parseUuid(text: string, field: string): Uint8Array {
+export function parseUuid(text: string, field: string): Uint8Array {
   const raw = decodeUuid(text);
   // The nil UUID means "none" in commands and rows.
   if (raw === undefined || isZero(raw))

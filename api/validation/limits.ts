@@ -100,7 +100,6 @@ export const SPACE_WAIT_MS = 30_000;
 export const READ_BYTES_PER_SECOND_MIN: number = 32 * 1024;
 
 export const TYPING_INTERVAL_MS = 3000;
-export const TYPING_EXPIRY_MS = 6000;
 export const MARKER_INTERVAL_MS = 200;
 export const MARKER_INTERVAL_LARGE_MS = 2000;
 /** How long after a group message its delivery marker may wait for a read. Keep it well below the wait before a push. */

@@ -45,6 +45,12 @@ const PROPERTIES: MessageRules = {
   topic: { maxText: limits.TOPIC_CODE_POINTS_MAX },
   messageTimerMs: { minimum: 0, maximum: limits.EXPIRE_AFTER_MS_MAX },
 };
+const TYPING: MessageRules = {
+  markdown: { maxText: limits.BODY_CODE_POINTS_MAX },
+  threadRoot: COUNT,
+  replyTo: COUNT,
+  state: { enum: limits.TYPING_STATES },
+};
 const PROFILE_TEXT: FieldRule = { maxText: bounds.PROFILE_TEXT_MAX };
 const USERNAME: FieldRule = { pattern: bounds.USERNAME_PATTERN };
 const PICTURE_URL: FieldRule = {
@@ -195,6 +201,8 @@ const PARSED_RULES: RuleTable = {
     name: required({ pattern: bounds.BOT_COMMAND_PATTERN }),
     description: PROFILE_TEXT,
   },
+  SendTypingRequest: { ...TYPING, clientMessageId: UUID },
+  StopPreviewRequest: { userId: required(USER), clientMessageId: required(UUID) },
   PressRequest: { buttonId: REQUIRED, sequence: POSITIVE },
   RunRequest: { userId: required(USER) },
   CreateHookRequest: { name: required(PROFILE_TEXT) },
@@ -354,7 +362,9 @@ const PARSED_RULES: RuleTable = {
     sender: KEY,
     idempotencyKey: KEY,
     text: { maxText: limits.BODY_CODE_POINTS_MAX },
+    markdown: { maxText: limits.BODY_CODE_POINTS_MAX },
   },
+  ServerSendTypingRequest: { ...TYPING, conversation: KEY, recipient: KEY, sender: KEY, idempotencyKey: KEY },
   ServerBatchSendMessagesRequest: { messages: BATCH },
   ServerListMessagesRequest: {
     before: COUNT,

@@ -3,8 +3,8 @@
  * lengths are measured in code points. Line endings have already been normalized (core/text-cleanup.ts).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { isBlank, toSingleLine } from '../../core/text-cleanup.ts';
-import { NAME_CODE_POINTS_MAX } from './limits.ts';
+import { isBlank, normalizeLineEnds, toSingleLine } from '../../core/text-cleanup.ts';
+import { BODY_CODE_POINTS_MAX, NAME_CODE_POINTS_MAX } from './limits.ts';
 
 // Matches all surrogates and all control characters except tab and newline. If the text does not match, the remaining
 // checks can be skipped.
@@ -29,6 +29,16 @@ export function normalizeName(text: string, field: string): string {
   const name = toSingleLine(text);
   checkText(name, { field, max: NAME_CODE_POINTS_MAX });
   return name;
+}
+
+/** Returns a `markdown` field with normalized line endings. */
+export function checkMarkdown(markdown: string): string {
+  // A code point or a line ending takes at most two code units.
+  if (markdown.length > 2 * BODY_CODE_POINTS_MAX)
+    throw badText('markdown', `is longer than ${BODY_CODE_POINTS_MAX} code points`);
+  const text = normalizeLineEnds(markdown);
+  checkText(text, { field: 'markdown', max: BODY_CODE_POINTS_MAX, mayBeEmpty: true });
+  return text;
 }
 
 /** Returns true if cutting the text at `offset` (in UTF-16 code units) would split a surrogate pair. */

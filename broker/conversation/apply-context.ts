@@ -64,7 +64,7 @@ export function isSystemCaller({ settings }: ApplyContext, caller: Uint8Array): 
   );
 }
 
-export function supportsApplications({ settings }: ApplyContext): boolean {
+export function supportsApplications({ settings }: Pick<ApplyContext, 'settings'>): boolean {
   return settings.featureLevel >= FEATURE_LEVEL.applications;
 }
 

@@ -33,6 +33,9 @@ import { getMembersMax } from './encrypted-rows.ts';
 import type { ShardSettings } from './shard-settings.ts';
 import { readApplicationData, readType } from './application-data.ts';
 import { readRestrictions } from './restrictions.ts';
+import type { Rejection } from './apply-context.ts';
+import { checkSender } from './send.ts';
+import { lookupKey } from './send-window.ts';
 import { isUnnamedPair } from './unnamed-pair.ts';
 
 const DIRECT_MEMBERS_MAX = 2;
@@ -350,6 +353,18 @@ export class ResidentView implements ConversationView {
 
   listRestrictions(): readonly Restriction[] {
     return readRestrictions(this.#live.header);
+  }
+
+  checkSender(user: Uint8Array, nowMs: number): Rejection | undefined {
+    return checkSender({ live: this.#live, settings: this.#settings, clockMs: nowMs }, user);
+  }
+
+  hasSent(user: Uint8Array, clientMessageId: Uint8Array, nowMs: number): boolean {
+    const slot = this.findSlot(user);
+    if (slot < 0 || !this.#live.openSender(slot)) return false;
+    // A conflict also means that the ID is used, so any bytes can serve as the hash.
+    const key = { command: clientMessageId, idAt: 0, hashAt: 0 };
+    return lookupKey(this.#live.sender, key, nowMs) !== undefined;
   }
 
   listRemoved(): readonly Uint8Array[] {

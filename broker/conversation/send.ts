@@ -10,6 +10,7 @@ import { directConversationRaw } from '../../core/ids.ts';
 import { sameBytes, text } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
+import { isSystemUser } from '../../core/system-user.ts';
 import {
   commitResult,
   createRejection,
@@ -41,6 +42,8 @@ import { checkMute } from './restrictions.ts';
 import { addReply, checkThreadReply } from './threads.ts';
 import { checkPeer } from './boundary.ts';
 import { isManaged } from './application-data.ts';
+
+type SenderContext = Pick<ApplyContext, 'live' | 'settings' | 'clockMs'>;
 
 /** Senders who fill their key ring within this period are throttled first. */
 const BULK_SENDER_MS: number = 10 * 60_000;
@@ -303,7 +306,7 @@ function authorize(context: ApplyContext, send: SendView): Rejection | undefined
   if (send.bodyKind === BODY_KIND.pin && context.isServerAdmin && header.isChannel)
     return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
-    return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
+    return adminsOnlyError();
   const isMessage =
     send.bodyKind === BODY_KIND.message
       ? checkExpirySupport(context, send) === undefined
@@ -311,8 +314,23 @@ function authorize(context: ApplyContext, send: SendView): Rejection | undefined
   return isMessage ? checkSlowMode(context) : undefined;
 }
 
+/** The rules of `authorize` that apply to every message, for a live preview. Changes nothing but the cursors. */
+export function checkSender(context: SenderContext, user: Uint8Array): Rejection | undefined {
+  if (isSystemUser(user)) return authorizeSystem(context, { bodyKind: BODY_KIND.message });
+  const { live } = context;
+  const { header, member } = live;
+  if (!live.seekUser(user) || !member.isPresent) return unknownConversationError();
+  const forbidden =
+    checkWritable(header) ?? (header.isBlocked ? blockedError() : checkMute(context));
+  if (forbidden !== undefined) return forbidden;
+  if (member.role === ROLE.owner || member.role === ROLE.admin) return undefined;
+  if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0) return adminsOnlyError();
+  live.openSender(member.slot);
+  return checkSlowMode(context);
+}
+
 /** In notes to self, the system user's slot would be mistaken for a peer's, so it can only delete and pin there. */
-function authorizeSystem(context: ApplyContext, send: SendView): Rejection | undefined {
+function authorizeSystem(context: SenderContext, send: Pick<SendView, 'bodyKind'>): Rejection | undefined {
   const { header } = context.live;
   if (send.bodyKind === BODY_KIND.delete) return undefined;
   const allowsDirect =
@@ -326,7 +344,7 @@ function authorizeSystem(context: ApplyContext, send: SendView): Rejection | und
   return ignoresArchive && !header.isClosed ? undefined : checkWritable(header);
 }
 
-function checkSlowMode(context: ApplyContext): Rejection | undefined {
+function checkSlowMode(context: SenderContext): Rejection | undefined {
   const { header, sender } = context.live;
   if (header.slowModeMs === 0 || sender.ref === 0 || sender.lastMessageTimeMs === 0)
     return undefined;
@@ -389,4 +407,8 @@ function outOfOrderError(lastAccepted: number): Rejection {
 
 function blockedError(): Rejection {
   return createRejection('BLOCKED', 'one of you has blocked the other');
+}
+
+function adminsOnlyError(): Rejection {
+  return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
 }

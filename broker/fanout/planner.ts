@@ -9,6 +9,7 @@ import { allocateTransient, ByteWriter } from '../../core/bytes.ts';
 import { encodeReceipts, type ReceiptsPayload } from '../../core/link-payload.ts';
 import { invariant } from '../../core/invariant.ts';
 import { RECORD, type RecordKind } from '../../core/record.ts';
+import { encodeTypingSignal, type TypingSignal } from '../../core/typing-signal.ts';
 import { CONVERSATION_FLAG, RECORD_COUNT_MAX, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
 import { BODY_KIND, redactRow, ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
 import type {
@@ -247,20 +248,12 @@ export class Planner {
    * Sends a typing indicator to all current members except the user who is typing. Typing indicators are not written to
    * the log.
    */
-  sendTyping(
-    origin: PushOrigin,
-    view: ConversationView,
-    typed: { readonly user: Uint8Array; readonly state: number },
-  ): void {
-    if (view.getMembership(typed.user) !== 'member' || view.blocked) return;
+  sendTyping(origin: PushOrigin, view: ConversationView, signal: TypingSignal): void {
     view.forEachMember((user) => {
-      if (!isSameId(user, typed.user)) this.#gatherRoutes(this.#routes.get(user));
+      if (!isSameId(user, signal.user)) this.#gatherRoutes(this.#routes.get(user));
       return true;
     });
-    const payload = new Uint8Array(17);
-    payload.set(typed.user);
-    payload[16] = typed.state;
-    this.#send(RECORD.typingOut, origin, view.conversation, payload);
+    this.#send(RECORD.typingOut, origin, view.conversation, encodeTypingSignal(signal));
   }
 
   /** Sends an account log entry to the user's devices. */

@@ -7,6 +7,7 @@ import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeArrival, type Arrival } from '../../core/link-payload.ts';
 import { redactRow, RowView } from '../../core/row.ts';
+import type { TypingSignal } from '../../core/typing-signal.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import type { AccountMachine, DirectoryView } from '../account/contract.ts';
 import type { ConversationMachine, ConversationView } from '../conversation/contract.ts';
@@ -448,6 +449,11 @@ export class StoreReads {
   notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void {
     const place = { shard: this.getShard(user), epoch: this.epoch, index: 0 };
     this.#deps.planner.sendArrival(place, user, encodeArrival(device, arrival));
+  }
+
+  sendTyping(view: ConversationView, signal: TypingSignal): void {
+    const place = { shard: this.getShard(view.conversation), epoch: this.epoch, index: 0 };
+    this.#deps.planner.sendTyping(place, view, signal);
   }
 
   /** Both halves of a split shard keep the whole journal from before the split. */

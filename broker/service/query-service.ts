@@ -17,6 +17,7 @@ import { CONVERSATION_READS } from './conversation-reads.ts';
 import { readHeld } from './held-reads.ts';
 import { INVITE_READS } from './invite-reads.ts';
 import { CHANNEL_READS } from './channel-reads.ts';
+import { LivePreviews } from './live-previews.ts';
 import { readLog } from './log-reads.ts';
 import { MESSAGE_READS } from './message-reads.ts';
 import { REACTION_READS } from './reaction-reads.ts';
@@ -69,9 +70,13 @@ class QueryService {
 /** Adapts the service to the interface that the store expects. Logs any error other than an ordinary rejected request. */
 export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
   const presence = new PresenceTracker(clock);
-  const service = new QueryService(reads, createReads(clock, presence));
+  const previews = new LivePreviews(clock);
+  const service = new QueryService(reads, createReads(clock, presence, previews));
   return {
-    expire: () => presence.expire(),
+    expire: () => {
+presence.expire();
+previews.expire();
+},
     onLeading: (shard) => presence.invalidate((user) => reads.getShard(user) === shard),
     query: (query, reply) => {
       const failed = (thrown: unknown): void => {
@@ -94,7 +99,7 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
   };
 }
 
-function createReads(clock: Clock, presence: PresenceTracker): Reads<QueryMethod> {
+function createReads(clock: Clock, presence: PresenceTracker, previews: LivePreviews): Reads<QueryMethod> {
   return {
     ...CHANNEL_READS,
     ...CONVERSATION_READS,
@@ -105,6 +110,8 @@ function createReads(clock: Clock, presence: PresenceTracker): Reads<QueryMethod
     ...THREAD_READS,
     'Link.Arrivals': new Arrivals(clock).assignPositions,
     'Link.Presence': presence.exchange,
+    'Link.Typing': (context, request) => previews.update(context, request),
+    'Link.StopPreview': (context, request) => previews.requestStop(context, request),
     'Link.Journal': readJournal,
     'Link.Stored': listStored,
     'Link.Standing': readCurrentState,

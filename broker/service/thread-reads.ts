@@ -42,19 +42,28 @@ export const THREAD_READS = {
   'Link.Threads': readFollowedThreads,
 } satisfies Partial<Reads>;
 
+/** Rejects unless the caller can read the message and it can have replies. */
+export async function readThreadRoot(
+  context: ReadContext,
+  conversationId: string,
+  sequence: number,
+  field: string,
+): Promise<{ readonly at: ReadableConversation; readonly root: CurrentRow }> {
+  const at = await openReadable(context, conversationId);
+  const root = at && (await readMessage(context.reads, at, sequence));
+  if (at === undefined || root === undefined || !isMessage(new RowView(root.row)))
+    throw new ParleyError('MESSAGE_UNKNOWN', `${field} is not a message that you can read`);
+  if (new RowView(root.row).threadRoot !== 0)
+    throw new ParleyError('BAD_FIELD', `${field} is a reply: use the root of its thread`, { field });
+  return { at, root };
+}
+
 async function getThread(
   context: ReadContext,
   request: Plain<GetThreadRequest>,
 ): Promise<ReadResult<GetThreadResponse>> {
   const { reads } = context;
-  const at = await openReadable(context, request.conversationId);
-  const root = at && (await readMessage(reads, at, request.root));
-  if (at === undefined || root === undefined || !isMessage(new RowView(root.row)))
-    throw new ParleyError('MESSAGE_UNKNOWN', 'root is not a message that you can read');
-  if (new RowView(root.row).threadRoot !== 0)
-    throw new ParleyError('BAD_FIELD', 'root is a reply: use the root of its thread', {
-      field: 'root',
-    });
+  const { at, root } = await readThreadRoot(context, request.conversationId, request.root, 'root');
   const sequences = toThreadState(root)
     .replies.map(({ sequence }) => sequence)
     .filter((sequence) => !at.hidden.has(sequence));

@@ -14,7 +14,7 @@ export interface NameResolver {
   readonly findUserGroup?: (key: string) => { userGroupId: string; handle: string } | undefined;
   /** Returns the label of a user, channel or user group for a reference that has none. */
   readonly getLabel?: (key: string) => string | undefined;
-  readonly emoji: EmojiNames;
+  readonly emoji: Pick<EmojiNames, 'resolve'>;
   /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
   /** True if Markdown accepts Slack's references, `@here`, `@channel`, `@all` and user group handles, as Mattermost's webhooks do. */

@@ -26,11 +26,13 @@ import {
 } from '../../core/record.ts';
 import { CONVERSATION_FLAG, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
 import { ROW_FLAG, RowView } from '../../core/row.ts';
+import { decodeTypingSignal } from '../../core/typing-signal.ts';
 import { DELIVERY_HOLD_MS } from '../../api/validation/limits.ts';
 import type { Connection } from './connection.ts';
 import type { Feed } from '../../api/store-client/feed.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import { encodeReceiptsProto } from '../../api/codecs/hot-frames.ts';
+import { PreviewFrames } from './preview-frames.ts';
 import { toReceiptsFrame } from './receipt-frames.ts';
 import type { RouteScopes } from '../../api/store-client/route-scopes.ts';
 import type { Routes } from './routes.ts';
@@ -210,15 +212,23 @@ export class FanOut {
     const payload = payloadAt(slab, at);
     const handles = readHandles(payload);
     const conversationId = encodeId('cnv', idAt(slab, at));
-    const userId = encodeId('usr', payload.subarray(handles.end, handles.end + 16));
-    const isTyping = payload[handles.end + 16] === 1;
+    const { user, isTyping, preview } = decodeTypingSignal(payload, handles.end);
+    const who = { conversationId, userId: encodeId('usr', user) };
+    const frames = preview && new PreviewFrames(who, isTyping, preview);
     const nowMs = this.#options.nowMs();
     for (let i = 0; i < handles.count; i++)
       for (const connection of this.#options.routes.getByHandle(u32At(payload, 4 + i * 4))) {
-        connection.protocol.typing({ conversationId, userId }, isTyping, nowMs);
+        if (frames === undefined) connection.protocol.typing(who, isTyping, nowMs);
+        else deliverPreview(connection, frames, nowMs);
         connection.perform();
       }
   }
+}
+
+function deliverPreview(connection: Connection, frames: PreviewFrames, nowMs: number): void {
+  const { protocol, socket } = connection;
+  const offset = protocol.preview(frames, socket.bufferedBytes, nowMs);
+  if (offset !== undefined) connection.writeShared(frames.getChunk(socket.format, offset));
 }
 
 interface Handles {

@@ -258,13 +258,14 @@ export class Gateways {
     // It is not worth loading a conversation just for a typing event. If users are typing in it, it should already be
     // in memory.
     const view = unit.machine.view(conversation);
-    if (view === undefined || view.closed) return;
+    if (view === undefined || view.closed || view.blocked) return;
+    if (view.getMembership(user) !== 'member') return;
     const restriction = view.listRestrictions().find((each) => sameBytes(each.user, user));
     if (
       restriction &&
       (restriction.isBanned || restriction.mutedUntilMs > this.#options.clock.nowMs())
     )
       return;
-    this.#store?.planner.sendTyping(unit.effects.place, view, { user, state });
+    this.#store?.planner.sendTyping(unit.effects.place, view, { user, isTyping: state === 1 });
   }
 }

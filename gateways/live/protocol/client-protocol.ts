@@ -38,7 +38,7 @@ import type {
 } from '../../../api/methods/contract.ts';
 import type { Effect, RowEvent, RowVerdict } from './contract.ts';
 import { getUsablePosition, type SyncPosition } from '../../../api/sync/sync-token.ts';
-import { TypingTracker } from './typing.ts';
+import { PREVIEW_BACKLOG_BYTES_MAX, TypingTracker, type PreviewUpdate, type Typist } from './typing.ts';
 
 type Phase = 'new' | 'verifying' | 'routing' | 'live' | 'closed';
 type Hello = NonNullable<ClientFrame['hello']>;
@@ -71,6 +71,7 @@ export class ClientProtocol {
   #effects: Effect[] | undefined;
   #wantsHints = false;
   #wantsProgress = false;
+  #wantsPreviews = false;
   #phase: Phase = 'new';
   #admitted: AdmittedState | undefined;
   #earlyFrames: ClientFrame[] = [];
@@ -250,13 +251,30 @@ export class ClientProtocol {
     this.#admitted?.requests.confirmMarkers(conversationId, receipt, nowMs);
   }
 
-  typing(who: { conversationId: string; userId: string }, isTyping: boolean, nowMs: number): void {
-    if (this.#phase !== 'live' || this.#isCongested) return;
-    if (this.#focus?.has(who.conversationId) !== true) return;
-    if (who.userId === this.#parts().caller.userId) return;
-    this.#typing ??= new TypingTracker();
-    if (this.#typing.record(who, isTyping, nowMs))
+  typing(who: Typist, isTyping: boolean, nowMs: number): void {
+    if (!this.#isCongested && this.#trackTypist(who)?.record(who, isTyping, nowMs) === true)
       this.push({ typing: { ...who, state: isTyping ? 'typing' : 'stopped' } });
+  }
+
+  /** Returns the offset from which the caller must write the preview's text, or undefined to write nothing. */
+  preview(update: PreviewUpdate, bufferedBytes: number, nowMs: number): number | undefined {
+    const tracker = this.#trackTypist(update.who);
+    if (tracker === undefined) return undefined;
+    const { conversationId, userId } = update.who;
+    const who = this.#wantsPreviews ? update.who : { conversationId, userId };
+    const isBehind = bufferedBytes > PREVIEW_BACKLOG_BYTES_MAX;
+    if (!update.isTyping) this.typing(who, false, nowMs);
+    else if (this.#wantsPreviews)
+      return tracker.record(who, true, nowMs) && !isBehind ? tracker.advance(update) : undefined;
+    else if (!isBehind && !tracker.isRecent(who, nowMs)) this.typing(who, true, nowMs);
+    return undefined;
+  }
+
+  /** Returns undefined if this connection does not receive the user's typing. */
+  #trackTypist({ conversationId, userId }: Typist): TypingTracker | undefined {
+    if (this.#phase !== 'live' || this.#focus?.has(conversationId) !== true) return undefined;
+    if (userId === this.#parts().caller.userId) return undefined;
+    return (this.#typing ??= new TypingTracker());
   }
 
   /**
@@ -382,6 +400,7 @@ export class ClientProtocol {
     }
     this.#wantsHints = hello.features.includes('hints');
     this.#wantsProgress = hello.features.includes('progress');
+    this.#wantsPreviews = hello.features.includes('previews');
     this.#admit(outcome, hello.features.includes('partialSync'), nowMs);
     const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
     if (since !== undefined || this.#context.canScopeRoute?.(outcome.user) !== true) {
@@ -552,6 +571,7 @@ export class ClientProtocol {
     const address = parseAddress(given?.conversationId ?? '', caller.user, 'typing.conversationId');
     const isTyping = oneOf(given?.state ?? '', TYPING_STATES, 'typing.state') === 'typing';
     if ((given?.userId ?? '') !== '') throw badField('typing.userId', 'is set by the server');
+    if (given?.preview !== undefined) throw badField('typing.preview', 'is set by the server');
     if (!checkTypingEnabled(this.#context, frame.id)) return;
     this.#typing ??= new TypingTracker();
     if (this.#typing.shouldSend(address.conversationId, isTyping, nowMs))
@@ -566,6 +586,7 @@ export class ClientProtocol {
       emit: (effect) => this.#emit(effect),
     });
     this.#focus.set(frame.focus);
+    this.#typing?.forgetTexts();
     this.#acknowledge(frame.id);
   }
 

@@ -8,14 +8,15 @@ import type {
   SendResult,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { BackendFiles } from './backend-files.ts';
-import type { ServerCallContext, ServerHandlers } from './contract.ts';
+import type { ResolvedUser, ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import type { MessageSender } from './message-sender.ts';
 import { findMessage, readHistoryPage, readThreadPage } from './pages.ts';
 import { checkBatch, PARLEY_PREFIX, toFailedItem } from './request-rules.ts';
 import { formatUsers, loadUsers, type UserLookup } from './request-targets.ts';
-import { listSendUsers, resolveSend } from './send-request.ts';
+import { listSendUsers, resolveSend, resolveTarget } from './send-request.ts';
+import type { SenderCache } from './sender-cache.ts';
 import { mapChunks, mapInSlices } from '../../../platform/system/time-slices.ts';
 import type { UserDirectory } from './user-directory.ts';
 
@@ -24,6 +25,7 @@ interface MessageDependencies {
   readonly files: BackendFiles;
   readonly store: ConversationStore;
   readonly sender: MessageSender;
+  readonly typists: SenderCache;
   readonly users: UserDirectory;
 }
 
@@ -63,6 +65,14 @@ export function createMessageHandlers(deps: MessageDependencies) {
       );
       return { results };
     },
+    async sendTyping(request, call) {
+      if (request.sender !== '') call.requireScope('act_as');
+      const references = [request.sender, request.recipient].filter((user) => user !== '');
+      const resolve = (chunk: readonly string[]): Promise<ResolvedUser[]> =>
+        Promise.all(chunk.map((user) => deps.typists.resolve(call.application, user)));
+      const lookUp = await loadUsers({ resolve }, references, call);
+      return deps.sender.sendTyping(await resolveTarget(request, lookUp, access, call), request);
+    },
     async listMessages(request, call) {
       if (request.before !== undefined && request.after !== undefined)
         throw badField('before', 'cannot be combined with after');
@@ -91,7 +101,9 @@ export function createMessageHandlers(deps: MessageDependencies) {
 }
 
 /** Other sends can query the database, whose queue the large chunks of concurrent batches would fill. */
-function isPlainSend({ sender, conversation, body }: Plain<SendMessageRequest>): boolean {
+function isPlainSend({ sender, conversation, markdown, body }: Plain<SendMessageRequest>): boolean {
+  // Converting a large chunk would hold the thread.
+  if (markdown !== '') return false;
   if (sender === '' && conversation.startsWith(PARLEY_PREFIX)) return false;
   return (
     body === undefined || (body.message?.attachments.length === 0 && body.message.forwardOf === '')

@@ -7,9 +7,12 @@ import type { Content } from '../../../api/methods/contract.ts';
 import { FEATURES } from '../../../api/methods/features.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { prepareSend, type PreparedSend, toCommitResponse } from '../../../api/messages/send.ts';
+import { sendTyping } from '../../../api/messages/typing-calls.ts';
+import { parseAddress } from '../../../api/methods/address.ts';
 import type { PublishDependencies } from '../../../api/runtime/service-send.ts';
-import { getCodec, type Fields } from '../../../proto/codec.ts';
-import type { Commit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
+import { getCodec, type Fields, type Plain } from '../../../proto/codec.ts';
+import type { Commit, SendTypingResponse } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
+import type { SendTypingRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { MediaService } from '../../media/media.ts';
 import type { ResolvedUser } from './contract.ts';
@@ -35,13 +38,16 @@ import { resolveCaller } from '../../../api/methods/caller.ts';
 type Proposal = () => Promise<Fields<Commit>>;
 
 /** A send whose conversation and users are within the application. */
-export interface ResolvedSend {
+export interface SendTarget {
   readonly application: ApplicationId;
   readonly to: string;
   /** Undefined for the system. */
   readonly sender: ResolvedUser | undefined;
-  readonly body: Content;
   readonly idempotencyKey: string;
+}
+
+export interface ResolvedSend extends SendTarget {
+  readonly body: Content;
 }
 
 interface MessageSenderOptions extends Partial<Pick<RoutineDependencies, 'accounts'>> {
@@ -89,6 +95,25 @@ export class MessageSender {
     return () => this.#commit(send, decision, text);
   }
 
+  async sendTyping(
+    { application, to, sender, idempotencyKey }: SendTarget,
+    request: Plain<SendTypingRequest>,
+  ): Promise<Fields<SendTypingResponse>> {
+    const { store, context } = this.#options;
+    if (sender?.isDisabled === true)
+      throw new ParleyError(
+        'ACCOUNT_SUSPENDED',
+        'the sender’s account is disabled: an admin can enable it again',
+      );
+    const caller = resolveCaller(sender?.userId ?? encodeId('usr', getSystemUser(application)), []);
+    const clientMessageId = deriveRequestId(caller.userId, idempotencyKey);
+    const update = { ...request, conversationId: to, clientMessageId };
+    const routine = sendTyping(update, caller, context, 'idempotencyKey');
+    return runRoutine(routine, { broker: store }).catch((thrown: unknown) =>
+      this.#rethrow(toParleyError(thrown), parseAddress(to, caller.user, 'to').conversation),
+    );
+  }
+
   /** Deletes any message, even if the server does not let users delete theirs. */
   async delete(
     conversation: Uint8Array,
@@ -112,20 +137,23 @@ export class MessageSender {
     const { store, media } = this.#options;
     const { conversation } = send;
     const command = encodeDecidedSend(send, decision);
-    const commit = await store.propose(command, text).catch(async (thrown: unknown) => {
-      const error = explainVeto(toParleyError(thrown), decision.error);
-      const { reason } = error;
-      if (reason === 'ENCRYPTION_MISMATCH') throw encryptedError();
-      if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw error;
-      // The broker hides a conversation from non-members. This query fails only if the conversation does not exist.
-      if ((await store.readDetails(conversation)).deleted) throw unknownConversationError();
-      throw new ParleyError(
-        'NOT_A_MEMBER',
-        'the sender is not a member of this conversation: add them with UpsertMembers',
-      );
-    });
+    const commit = await store.propose(command, text).catch((thrown: unknown) =>
+      this.#rethrow(explainVeto(toParleyError(thrown), decision.error), conversation));
     if (send.changes > 0) await runRoutine(reportMediaChange(send), { files: media });
     return toCommitResponse(commit, send);
+  }
+
+  /** Rewords the broker's rejection for a backend. */
+  async #rethrow(error: ParleyError, conversation: Uint8Array): Promise<never> {
+    const { reason } = error;
+    if (reason === 'ENCRYPTION_MISMATCH') throw encryptedError();
+    if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw error;
+    // The broker hides a conversation from non-members. This query fails only if the conversation does not exist.
+    if ((await this.#options.store.readDetails(conversation)).deleted) throw unknownConversationError();
+    throw new ParleyError(
+      'NOT_A_MEMBER',
+      'the sender is not a member of this conversation: add them with UpsertMembers',
+    );
   }
 }
 

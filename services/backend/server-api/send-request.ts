@@ -1,20 +1,26 @@
 /** Resolves the conversation, sender and mentions of a send within the caller's application. */
 import { decodeId, directConversationRaw, encodeId } from '../../../core/ids.ts';
 import type { Content } from '../../../api/methods/contract.ts';
+import { toFormattedText } from '../../../api/messages/markdown.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { MENTIONS_MAX } from '../../../api/validation/limits.ts';
+import { getWorkContext } from '../../../platform/system/work-context.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type { SendMessageRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import { ContentSchema, TextSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ServerCallContext } from './contract.ts';
 import { isDm, type ConversationAccess } from './conversation-access.ts';
-import type { ResolvedSend } from './message-sender.ts';
+import type { ResolvedSend, SendTarget } from './message-sender.ts';
 import { decodeReference, PARLEY_PREFIX } from './request-rules.ts';
 import { requireAccount, type UserLookup } from './request-targets.ts';
 
 type Request = Plain<SendMessageRequest>;
+type Target = Pick<Request, 'conversation' | 'recipient' | 'sender' | 'idempotencyKey'>;
 type TextMessage = NonNullable<Content['message']>;
 type Entity = NonNullable<TextMessage['text']>['entities'][number];
+
+/** The cost of converting a character of Markdown to a work budget. */
+const MARKDOWN_COST = 8;
 
 /** Returns the references that `resolveSend` looks up. */
 export function listSendUsers(
@@ -32,10 +38,20 @@ export async function resolveSend(
   access: ConversationAccess,
   call: ServerCallContext,
 ): Promise<ResolvedSend> {
-  const { conversation, recipient, idempotencyKey } = request;
   if (request.sender !== '') call.requireScope('act_as');
   const body = resolveMentions(parseBody(request), lookUp, call);
   if (body.message?.origin !== undefined) call.requireScope('import');
+  return { ...(await resolveTarget(request, lookUp, access, call)), body };
+}
+
+/** The caller must have checked the `act_as` scope. */
+export async function resolveTarget(
+  request: Target,
+  lookUp: UserLookup,
+  access: ConversationAccess,
+  call: ServerCallContext,
+): Promise<SendTarget> {
+  const { conversation, recipient, idempotencyKey } = request;
   if ((conversation === '') === (recipient === ''))
     throw badField('conversation', 'or recipient is required, but not both');
   const sender = request.sender === '' ? undefined : lookUp(request.sender);
@@ -44,7 +60,7 @@ export async function resolveSend(
     recipient === ''
       ? encodeId('cnv', await access.resolveForSend(conversation, call))
       : resolveDirect(request, lookUp, call);
-  return { application: call.application.id, to, sender, body, idempotencyKey };
+  return { application: call.application.id, to, sender, idempotencyKey };
 }
 
 /** The built-in application can read the workspace's DMs until it is tightened, but the system never writes there. */
@@ -58,14 +74,27 @@ async function checkSystemTarget(
   if (isDm(details)) await access.requireOwned(details);
 }
 
-function parseBody({ text, body }: Request): Content {
+function parseBody({ text, markdown, body }: Request): Content {
+  if (markdown !== '') {
+    if (text !== '') throw badField('markdown', 'replaces text: set only one of them');
+    return addMarkdown(body ?? getCodec(ContentSchema).fromJson({ message: {} }), markdown);
+  }
   if ((text === '') === (body === undefined))
     throw badField('text', 'or body is required, but not both');
   return body ?? getCodec(ContentSchema).fromJson({ message: { text: { body: text } } });
 }
 
+function addMarkdown(body: Content, markdown: string): Content {
+  const message = body.message ?? body.edit?.message;
+  if (message === undefined || message.text !== undefined)
+    throw badField('body', 'must have a message or edit.message without text when markdown is set');
+  const text = getCodec(TextSchema).fromJson(toFormattedText(markdown));
+  getWorkContext().charge?.(MARKDOWN_COST * markdown.length);
+  return replaceMessage(body, { ...message, text });
+}
+
 function resolveDirect(
-  { recipient, sender }: Request,
+  { recipient, sender }: Target,
   lookUp: UserLookup,
   call: ServerCallContext,
 ): string {
@@ -92,7 +121,10 @@ function resolveMentions(body: Content, lookUp: UserLookup, call: ServerCallCont
     const reference = toReference(entity, call);
     return reference === undefined ? entity : { ...entity, userId: lookUp(reference).userId };
   });
-  const message = { ...original, text: { ...original.text, entities } };
+  return replaceMessage(body, { ...original, text: { ...original.text, entities } });
+}
+
+function replaceMessage(body: Content, message: TextMessage): Content {
   return body.edit === undefined
     ? { ...body, message }
     : { ...body, edit: { ...body.edit, message } };

@@ -1,4 +1,4 @@
-/** Batches and briefly caches the user lookups of Publish streams, which would otherwise cost a query per message. */
+/** Batches and briefly caches the user lookups of Publish streams and typing updates, which would otherwise cost a query each. */
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
