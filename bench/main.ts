@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { compareInSlices, compareWholeRuns, type AgainstOptions } from './against.ts';
 import { withLaunch } from './checkout.ts';
+import { runAnswers } from './answers.ts';
 import { runBatchSend } from './batch-send.ts';
 import { runClone } from './clone.ts';
 import { runDecodeBudget } from './decode-budget.ts';
@@ -61,8 +62,13 @@ const PUSH_RATE = 500;
 const PUSH_SECONDS = 120;
 const PUSH_WARM = 10;
 /** `batch-send` alternates with the server of `--against` by itself. */
-const ALL_SCENARIOS: typeof SCENARIOS = { ...SCENARIOS, 'batch-send': runBatchSend };
+const ALL_SCENARIOS: typeof SCENARIOS = {
+  ...SCENARIOS,
+  answers: runAnswers,
+  'batch-send': runBatchSend,
+};
 const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
+  answers: { conversations: 100 },
   rate: { seconds: RATE_SECONDS },
   'heavy-account': { seconds: HEAVY_SECONDS },
   'heavy-application': { seconds: HEAVY_SECONDS },
@@ -234,6 +240,7 @@ function prepareServer(
   if (name === 'resize') return startCluster(engine);
   // The mock push service runs on this machine.
   const own = {
+    answers: { PARLEY_PUSH_PRIVATE: 'on' },
     push: { PARLEY_PUSH_PRIVATE: 'on' },
     'push-rows': { PARLEY_PUSH_PRIVATE: 'on', PARLEY_RATE_LIMITS: 'off' },
     team: { PARLEY_PUSH_PRIVATE: 'on' },

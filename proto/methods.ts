@@ -75,6 +75,8 @@ export interface ClientMethods {
   'Media.Delete': { request: client_media.DeleteMediaRequest; response: client_media.DeleteMediaResponse };
   'Media.MakeLinkCard': { request: client_media.MakeLinkCardRequest; response: client_media.MakeLinkCardResponse };
   'Messages.Send': { request: client_messages.SendRequest; response: client_messages.Commit };
+  'Messages.SendTyping': { request: client_messages.SendTypingRequest; response: client_messages.SendTypingResponse };
+  'Messages.StopPreview': { request: client_messages.StopPreviewRequest; response: client_messages.StopPreviewResponse };
   'Messages.List': { request: client_messages.ListMessagesRequest; response: client_messages.ListMessagesResponse };
   'Messages.ListRows': { request: client_messages.ListRowsRequest; response: client_messages.ListRowsResponse };
   'Messages.Report': { request: client_messages.ReportRequest; response: client_messages.ReportResponse };
@@ -165,6 +167,7 @@ export interface ServerMethods {
   'Server.RemoveMembers': { request: server_server.RemoveMembersRequest; response: server_server.BatchResponse; scope: 'conversations:write' };
   'Server.SendMessage': { request: server_server.SendMessageRequest; response: client_messages.Commit; scope: 'messages:send' };
   'Server.BatchSendMessages': { request: server_server.BatchSendMessagesRequest; response: server_server.BatchSendMessagesResponse; scope: 'messages:send' };
+  'Server.SendTyping': { request: server_server.SendTypingRequest; response: client_messages.SendTypingResponse; scope: 'messages:send' };
   'Server.SearchMessages': { request: server_server.SearchMessagesRequest; response: server_server.SearchMessagesResponse; scope: 'messages:read' };
   'Server.ListMessages': { request: server_server.ListMessagesRequest; response: server_server.ListMessagesResponse; scope: 'messages:read' };
   'Server.GetUnreadCounts': { request: server_server.GetUnreadCountsRequest; response: server_server.GetUnreadCountsResponse; scope: 'messages:read' };

@@ -50,6 +50,8 @@ export interface Queries {
   'Link.Quarantine': { request: broker_quarantine_link.QuarantineQuery; response: broker_quarantine_link.QuarantineAnswer };
   'Link.Shared': { request: broker_link.SharedQuery; response: broker_link.SharedAnswer };
   'Link.Roster': { request: broker_link.RosterQuery; response: broker_link.RosterAnswer };
+  'Link.Typing': { request: broker_link.TypingQuery; response: broker_link.TypingAnswer };
+  'Link.StopPreview': { request: broker_link.StopPreviewQuery; response: broker_link.StopPreviewAnswer };
 }
 
 export const QUERY_SCHEMAS: {
@@ -95,4 +97,6 @@ export const QUERY_SCHEMAS: {
   'Link.Quarantine': { input: broker_quarantine_link.QuarantineQuerySchema, output: broker_quarantine_link.QuarantineAnswerSchema },
   'Link.Shared': { input: broker_link.SharedQuerySchema, output: broker_link.SharedAnswerSchema },
   'Link.Roster': { input: broker_link.RosterQuerySchema, output: broker_link.RosterAnswerSchema },
+  'Link.Typing': { input: broker_link.TypingQuerySchema, output: broker_link.TypingAnswerSchema },
+  'Link.StopPreview': { input: broker_link.StopPreviewQuerySchema, output: broker_link.StopPreviewAnswerSchema },
 };

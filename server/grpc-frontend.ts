@@ -20,6 +20,7 @@ import type { Stores } from '../api/store-client/stores.ts';
 import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';
 import { Admission } from '../api/admission/admission.ts';
+import type { CountedRequest } from '../api/admission/application-rate.ts';
 import type { TokenLookup } from '../api/admission/service-tokens.ts';
 import { RateLimits } from '../api/admission/rate-limits.ts';
 import type { BackendGrace } from '../services/backend/server-api/backend-grace.ts';
@@ -179,9 +180,14 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
 function createApplicationCounter({
   accounts,
   gateway,
-}: GrpcFrontendOptions): (id: ApplicationId) => Promise<void> | undefined {
-  return (id) =>
-    accounts.applications.get(id)?.requestsPerMinute ? gateway()?.countApplication(id) : undefined;
+}: GrpcFrontendOptions): (
+  id: ApplicationId,
+  request?: CountedRequest,
+) => Promise<void> | undefined {
+  return (id, request) =>
+    accounts.applications.get(id)?.requestsPerMinute
+      ? gateway()?.countApplication(id, request)
+      : undefined;
 }
 
 /** Returns undefined if the port is plaintext. */

@@ -25,7 +25,7 @@ import type {
 } from '../routines/ports.ts';
 import type { NodeActivity } from './node-activity.ts';
 import type { RateLimits } from './rate-limits.ts';
-import { requireGranted, WINDOW_MS } from './request-rate.ts';
+import { requireGranted, toCounterKey, WINDOW_MS } from './request-rate.ts';
 import { isServiceToken, ServiceTokens, toRateKey, type TokenLookup } from './service-tokens.ts';
 import {
   ANONYMOUS_SMALL_BYTES,
@@ -35,6 +35,7 @@ import {
 } from './work-budget.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { getCallerApplication, isConfined, workspaceOnlyError } from '../roles/confinement.ts';
+import type { CountedRequest } from './application-rate.ts';
 import type { ApplicationWorkPort } from './application-work.ts';
 import { EventReaders } from './event-readers.ts';
 
@@ -75,7 +76,10 @@ export interface AdmissionOptions {
   readonly rates: Pick<RateLimits, 'tokens' | 'requests'>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Fails with RATE_LIMITED if the application is over its limit. */
-  readonly countApplication: (application: ApplicationId, userId?: string) => void | Promise<void>;
+  readonly countApplication: (
+    application: ApplicationId,
+    request?: CountedRequest,
+  ) => void | Promise<void>;
   readonly applicationWork: ApplicationWorkPort;
   /** Absent on the gRPC port, which serves only backends. */
   readonly users?: {
@@ -203,10 +207,9 @@ export class Admission {
     if (caller !== undefined) onCaller(caller);
     const admitted = { caller, address: peer.address };
     const account = toAccount(admitted);
-    if (policy.rate !== 'none') this.count(peer, account);
+    if (policy.rate !== 'none') this.count(peer, toCounterKey(account, policy.name));
     const application = caller && getCallerApplication(caller);
-    if (application !== undefined)
-      await this.#options.countApplication(application, caller?.userId);
+    if (application !== undefined) await this.#options.countApplication(application, caller);
     if (policy.name !== undefined) authorizeCall(policy.name, caller, context);
     // The grace period is for chat, so it does not extend to the admin API.
     if (policy.callers === 'services' && caller?.isInGrace === true) throw renewalError(caller);
@@ -243,7 +246,10 @@ export class Admission {
       if (policy.rate === 'none') this.count(peer, `denied ${toRateKey(peer.token)}`);
       throw error;
     }
-    if (rule?.applications === 'allowed') await this.#options.countApplication(application);
+    if (rule?.applications === 'allowed')
+      await this.#options.countApplication(application, {
+        isTyping: rule.name === 'Server.SendTyping',
+      });
     if (signal !== undefined) this.#readers.admit(application, signal);
     // A small call of the server-side API waits in the dispatcher, which saves a call between threads.
     if (application !== BUILT_IN && (admitted.isCharged || !isSmall(peer)))

@@ -5,7 +5,7 @@ import { authorizeCall, needsRenewal } from '../roles/authorize.ts';
 import type { MethodName } from '../methods/method-names.ts';
 import { METHOD_RULES } from '../methods/method-table.ts';
 import type { RateLimits } from './rate-limits.ts';
-import { requireGranted } from './request-rate.ts';
+import { requireGranted, toCounterKey } from './request-rate.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { getCallerApplication } from '../roles/confinement.ts';
 import { countApplicationRequest, type ApplicationRateHost } from './application-rate.ts';
@@ -17,9 +17,10 @@ interface FrameHost extends ApplicationRateHost {
 
 export function admitFrame(method: MethodName, caller: Caller, host: FrameHost): void {
   const { rate } = METHOD_RULES[method];
-  if (rate !== 'none') requireGranted(host.rates[rate].take(caller.userId, host.nowMs()));
+  if (rate !== 'none')
+    requireGranted(host.rates[rate].take(toCounterKey(caller.userId, method), host.nowMs()));
   const application = getCallerApplication(caller);
-  if (application !== undefined) countApplicationRequest(application, host, caller.userId);
+  if (application !== undefined) countApplicationRequest(application, host, caller);
   // The client was already warned to renew its token and keeps trying, so it only has to retry the call.
   if (needsRenewal(caller, method)) {
     const text = 'the access token expired during a database outage: retry once it is renewed';

@@ -13,11 +13,18 @@ export interface ApplicationRateHost {
 /** One user can use a tenth of the limit, so that a looping client does not block the other users. */
 const USER_SHARES = 10;
 
-/** Counts a request of `userId`, or else of the application's backend. Throws RATE_LIMITED. */
+/** Without a `userId`, the request is from the application's backend. */
+export interface CountedRequest {
+  readonly userId?: string | undefined;
+  /** Typing updates have their own count, so that a preview cannot lock out its message. */
+  readonly isTyping?: boolean;
+}
+
+/** Throws RATE_LIMITED. */
 export function countApplicationRequest(
   application: ApplicationId,
   host: ApplicationRateHost,
-  userId?: string,
+  { userId, isTyping = false }: CountedRequest = {},
 ): void {
   const quota = host.surroundings.getPolicy(application)?.requestsPerMinute ?? 0;
   if (quota === 0) return;
@@ -27,7 +34,8 @@ export function countApplicationRequest(
     const own = host.rates.applicationUsers.take(userId, nowMs, 1, share);
     if (!own.isGranted) throw rateLimitedError('each user', share, own.resetMs);
   }
-  const callers = userId === undefined ? 'its backend' : 'all users';
+  const backend = isTyping ? 'typing updates' : 'its backend';
+  const callers = userId === undefined ? backend : 'all users';
   const total = host.rates.applications.take(`${application} ${callers}`, nowMs, 1, quota);
   if (!total.isGranted) throw rateLimitedError(callers, quota, total.resetMs);
 }

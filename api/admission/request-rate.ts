@@ -45,6 +45,11 @@ export function requireGranted({ isGranted, resetMs }: RateDecision): void {
   throw new ParleyError('RATE_LIMITED', 'too many requests per minute', {}, { retryAfterMs });
 }
 
+/** Typing updates have their own count, so that a bot's preview cannot lock out its message. */
+export function toCounterKey(account: string, method: string | undefined): string {
+  return method === 'Messages.SendTyping' ? `typing ${account}` : account;
+}
+
 function addCount(window: CountedWindow, count: number, quota: number): boolean {
   if (window.count >= quota) return false;
   window.count += count;

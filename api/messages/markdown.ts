@@ -5,7 +5,10 @@ import { isBlank } from '../../core/text-cleanup.ts';
 import { checkMarkdown } from '../validation/text-rules.ts';
 
 /** The text often comes from a language model, which must not be able to notify people by writing their names. */
-const NO_NAMES: NameResolver = { getUserName: () => undefined, emoji: { resolve: () => undefined } };
+const NO_NAMES: NameResolver = {
+  getUserName: () => undefined,
+  emoji: { resolve: () => undefined },
+};
 
 export function toFormattedText(markdown: string): FormattedText {
   const source = checkMarkdown(markdown);

@@ -18,7 +18,7 @@ type UncheckedMethod =
   | 'Messages.Send' | `Schedule.${'Create' | 'Update' | 'Cancel'}` | 'Media.MakeLinkCard'
   // The caller is not a signed-in user, or other users cannot read the data.
   | `${'Auth' | 'SignIn' | 'Devices' | 'Keys' | 'UserData' | 'Notifications' | 'Sync' | 'Topics' | 'Notify' | 'Reports'}.${string}`
-  | `Bots.${'SetCommands' | 'Press' | 'Run'}` | 'Conversations.ResolveMentions'
+  | `Bots.${'SetCommands' | 'Press' | 'Run'}` | 'Conversations.ResolveMentions' | 'Messages.SendTyping'
   // The request has no text that clients display.
   | `Users.${'DeleteMe' | 'SetContact'}`
   | `Conversations.${'OpenGroupDm' | 'Close' | 'AddMembers' | 'UpdateMember' | 'RemoveMember' | 'SetMyState'}`
@@ -26,7 +26,7 @@ type UncheckedMethod =
   | `Channels.${'Preview' | 'Join' | 'SetDefault'}`
   | `Calls.${'Join' | 'Heartbeat' | 'Leave' | 'Signal'}`
   | `Media.${'OpenParts' | 'Complete' | 'Delete'}`
-  | 'Messages.Report' | 'Threads.Update' | 'Presence.Set' | 'Emoji.Delete'
+  | `Messages.${'Report' | 'StopPreview'}` | 'Threads.Update' | 'Presence.Set' | 'Emoji.Delete'
   | `Bots.${'RevokeHook' | 'TakeOverHook'}`;
 
 const CALLS: {

@@ -364,7 +364,13 @@ const PARSED_RULES: RuleTable = {
     text: { maxText: limits.BODY_CODE_POINTS_MAX },
     markdown: { maxText: limits.BODY_CODE_POINTS_MAX },
   },
-  ServerSendTypingRequest: { ...TYPING, conversation: KEY, recipient: KEY, sender: KEY, idempotencyKey: KEY },
+  ServerSendTypingRequest: {
+    ...TYPING,
+    conversation: KEY,
+    recipient: KEY,
+    sender: KEY,
+    idempotencyKey: KEY,
+  },
   ServerBatchSendMessagesRequest: { messages: BATCH },
   ServerListMessagesRequest: {
     before: COUNT,

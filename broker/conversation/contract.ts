@@ -326,7 +326,10 @@ export interface ConversationView {
   /** Returns the bans and mutes, which can include mutes that have ended. */
   listRestrictions(): readonly Restriction[];
   /** Returns the rejection that any message from this user or from the system would get. */
-  checkSender(user: Uint8Array, nowMs: number): Extract<CommandResult, { is: 'refused' }> | undefined;
+  checkSender(
+    user: Uint8Array,
+    nowMs: number,
+  ): Extract<CommandResult, { is: 'refused' }> | undefined;
   /** Whether the ID belongs to one of the user's latest sends without an outbox. */
   hasSent(user: Uint8Array, clientMessageId: Uint8Array, nowMs: number): boolean;
   /** Returns the former members who were removed. */

@@ -99,7 +99,10 @@ export function bannedError(user: Uint8Array): Rejection {
  * Checks the member at the cursor. The error reuses a final reason, because released clients retry a reason that they
  * do not know and would deliver the message when the mute ends.
  */
-export function checkMute({ live, clockMs }: Pick<ApplyContext, 'live' | 'clockMs'>): Rejection | undefined {
+export function checkMute({
+  live,
+  clockMs,
+}: Pick<ApplyContext, 'live' | 'clockMs'>): Rejection | undefined {
   if (!live.header.hasRestrictions) return undefined;
   const restriction = findRestriction(live.header, live.member.user);
   // A banned user remains a member only in a direct conversation.

@@ -305,8 +305,7 @@ function authorize(context: ApplyContext, send: SendView): Rejection | undefined
     return undefined;
   if (send.bodyKind === BODY_KIND.pin && context.isServerAdmin && header.isChannel)
     return undefined;
-  if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
-    return adminsOnlyError();
+  if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0) return adminsOnlyError();
   const isMessage =
     send.bodyKind === BODY_KIND.message
       ? checkExpirySupport(context, send) === undefined
@@ -330,7 +329,10 @@ export function checkSender(context: SenderContext, user: Uint8Array): Rejection
 }
 
 /** In notes to self, the system user's slot would be mistaken for a peer's, so it can only delete and pin there. */
-function authorizeSystem(context: SenderContext, send: Pick<SendView, 'bodyKind'>): Rejection | undefined {
+function authorizeSystem(
+  context: SenderContext,
+  send: Pick<SendView, 'bodyKind'>,
+): Rejection | undefined {
   const { header } = context.live;
   if (send.bodyKind === BODY_KIND.delete) return undefined;
   const allowsDirect =

@@ -74,9 +74,9 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
   const service = new QueryService(reads, createReads(clock, presence, previews));
   return {
     expire: () => {
-presence.expire();
-previews.expire();
-},
+      presence.expire();
+      previews.expire();
+    },
     onLeading: (shard) => presence.invalidate((user) => reads.getShard(user) === shard),
     query: (query, reply) => {
       const failed = (thrown: unknown): void => {
@@ -99,7 +99,11 @@ previews.expire();
   };
 }
 
-function createReads(clock: Clock, presence: PresenceTracker, previews: LivePreviews): Reads<QueryMethod> {
+function createReads(
+  clock: Clock,
+  presence: PresenceTracker,
+  previews: LivePreviews,
+): Reads<QueryMethod> {
   return {
     ...CHANNEL_READS,
     ...CONVERSATION_READS,

@@ -54,7 +54,9 @@ export async function readThreadRoot(
   if (at === undefined || root === undefined || !isMessage(new RowView(root.row)))
     throw new ParleyError('MESSAGE_UNKNOWN', `${field} is not a message that you can read`);
   if (new RowView(root.row).threadRoot !== 0)
-    throw new ParleyError('BAD_FIELD', `${field} is a reply: use the root of its thread`, { field });
+    throw new ParleyError('BAD_FIELD', `${field} is a reply: use the root of its thread`, {
+      field,
+    });
   return { at, root };
 }
 

@@ -2,6 +2,8 @@
 
 const LINES = `
 Messages.Send: Sends a message. Over HTTP, set an \`Idempotency-Key\` header and reuse it when you retry. Clients with an outbox send over the live connection instead.
+Messages.SendTyping: Shows that the calling bot is typing, optionally with a live preview of its message. Nothing is stored. Users send \`typing\` frames on the live connection instead.
+Messages.StopPreview: Requests that the sender of a live preview stop writing. You must be allowed to send to the conversation. The call also succeeds if the preview has ended.
 Messages.List: Lists messages in their current state, oldest first. Edits and deletions are not listed separately, but a group's system messages are.
 Messages.ListRows: Returns the conversation's raw log, in which edits and deletions are separate rows. It starts after the cursor or, without a cursor, at the first row that you can read. Use it for exports and for bots that need every change in order.
 Messages.Report: Reports this device's delivery markers (\`delivered\`) and read markers (\`read\`). Markers from another epoch are ignored.
@@ -34,6 +36,7 @@ Server.UpsertMembers: Adds up to 1,000 users to a group, or changes their roles.
 Server.RemoveMembers: Removes up to 1,000 members from a group. Succeeds for users who are not members.
 Server.SendMessage: Sends a message as a user or as the system. Sending as a user also requires the \`act_as\` scope.
 Server.BatchSendMessages: Sends up to 1,000 messages. Messages to the same conversation are stored in request order.
+Server.SendTyping: Shows that a user or the system is typing, optionally with a live preview of the message. Nothing is stored. Typing as a user also requires the \`act_as\` scope.
 Server.SearchMessages: Searches the messages of one conversation, of one user's conversations or of your application.
 Server.ListMessages: Returns a page of a conversation's history.
 Server.GetUnreadCounts: Returns a user's unread counts.
@@ -404,6 +407,16 @@ SearchHit.channelName: Set only if the message is in a channel that you have not
 Highlight: A match, as a range of the snippet in UTF-16 code units.
 ListRowsResponse.cursor: Pass the cursor to the next call until its sequence reaches \`head\`. A page holds at most 512 KiB, so a short page is not always the last.
 ListReactionsRequest.emoji: Returns only users who reacted with this emoji. If empty, returns all users who reacted.
+SendTypingRequest.clientMessageId: The UUID of the message that will replace the preview. Required with \`markdown\`, \`threadRoot\` or \`replyTo\`.
+SendTypingRequest.markdown: The whole text so far, of up to 8,000 code points.
+SendTypingRequest.threadRoot: The sequence of the thread's root, if the message will be a thread reply.
+SendTypingRequest.state: One of: typing, stopped. Defaults to typing.
+SendTypingRequest.replyTo: The sequence of the message that the message will quote.
+SendTypingResponse.stopRequested: True if a reader requested a stop. Send the text that you have as the message.
+SendTypingResponse.textHidden: True if readers cannot see the text at the moment. Continue to send updates.
+SendTypingResponse.intervalMs: How long to wait before the next update.
+SendTypingResponse.alreadySent: True if the message is already stored, so readers see no preview.
+StopPreviewRequest.userId: The \`userId\` of the preview's \`typing\` frame.
 ServerItemError: The reason why one item of a batch failed.
 ServerItemResult.error: Absent if the item succeeded.
 ServerUser.id: Your application's ID for the user.
@@ -537,12 +550,19 @@ ServerCreateDirectConversationRequest.users: Exactly two users. At least one mus
 ServerCreateDirectConversationRequest.createTimeMs: For imports: the conversation's original creation time, as in \`UpsertConversationRequest\`.
 ServerUpsertMembersRequest.ifMatch: Fails with \`VERSION_CONFLICT\` unless the group exists and has this \`etag\`. \`*\` matches any version.
 ServerRemoveMembersRequest.ifMatch: Fails with \`VERSION_CONFLICT\` unless the group exists and has this \`etag\`. \`*\` matches any version.
-ServerSendMessageRequest: Set either \`conversation\` or \`recipient\`, and either \`text\` or \`body\`.
+ServerSendMessageRequest: Set either \`conversation\` or \`recipient\`, and one of \`text\`, \`markdown\` and \`body\`.
 ServerSendMessageRequest.recipient: The other user of the sender's direct conversation.
 ServerSendMessageRequest.sender: The user to send as, who must be a member. If empty, the system sends the message, which requires \`conversation\`.
 ServerSendMessageRequest.idempotencyKey: Any string of 1 to 255 characters. A retry with the same key returns the original response. Keys are remembered for at least ten minutes, and each sender's last 64 keys in a conversation for a day.
 ServerSendMessageRequest.text: Plain text.
 ServerSendMessageRequest.body: Any content that a client can send. A system message can also have buttons. The \`userId\` of a mention can be your application's ID for the user.
+ServerSendMessageRequest.markdown: [Markdown](docs/build/server-messages.md#markdown) of up to 8,000 code points, which is stored as formatted text. You can combine it with a \`body\` whose message or edit has no text.
+ServerSendTypingRequest: Set \`conversation\`, \`recipient\` and \`sender\` as in \`SendMessageRequest\`.
+ServerSendTypingRequest.idempotencyKey: The key of the message that will replace the preview. Required with \`markdown\`, \`threadRoot\` or \`replyTo\`.
+ServerSendTypingRequest.markdown: The whole text so far, of up to 8,000 code points.
+ServerSendTypingRequest.threadRoot: The sequence of the thread's root, if the message will be a thread reply.
+ServerSendTypingRequest.state: One of: typing, stopped. Defaults to typing.
+ServerSendTypingRequest.replyTo: The sequence of the message that the message will quote.
 ServerListMessagesRequest: Set at most one of \`before\` and \`after\`. If neither is set, the newest messages are returned.
 ServerListMessagesRequest.limit: From 1 to 200. Defaults to 50.
 ServerListMessagesRequest.pageToken: The \`nextPageToken\` of the previous page. Keep the other fields the same.
@@ -792,7 +812,7 @@ ServerFrame.unavailable: Replaces the previous \`unavailable\` frame. Empty once
 ServerFrame.hint: Requires \`hints\`.
 ServerFrame.progress: Requires \`progress\`.
 Hello.push: One of: full, heads.
-Hello.features: The optional protocol features that the client supports: partialSync, hints, progress. Unknown names are ignored.
+Hello.features: The optional protocol features that the client supports: partialSync, hints, progress, previews. Unknown names are ignored.
 Resume.cursors: At most 50 cursors.
 Ready.epoch: The cluster's epoch, for use in cursors.
 Ready.takesOutage: True if the server accepts \`outage\` frames.
@@ -804,6 +824,10 @@ ThreadUpdate: A thread's current state as you see it. Your devices receive it af
 ThreadUpdate.head: The conversation's latest sequence number. The state includes all replies up to this number.
 Typing.state: One of: typing, stopped.
 Typing.userId: Set by the server.
+Typing.preview: Set by the server, in which case \`state\` applies only to this preview. Requires \`previews\`.
+TypingPreview: The unfinished text of a message. The row with the same sender and \`clientMessageId\` replaces it.
+TypingPreview.offset: The number of UTF-16 code units to keep from the text that this connection has received: all of them, or 0.
+TypingPreview.markdown: The text that follows \`offset\`.
 UserPresence.status: One of: online, away, busy, offline. For the caller's own account, this is the status that they set: online, away, busy or invisible.
 UserPresence.updateTimeMs: When the User was last updated. A client with an older value should fetch the user again.
 Contacts: The caller's contacts that changed, on this device or another.

@@ -44,7 +44,7 @@ export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
     drainAndWait: (deadlineMs) => toAll((thread) => thread.drainAndWait(deadlineMs)),
     undrain: () => toAll((thread) => thread.undrain()),
     stop: () => toAll((thread) => thread.stop()),
-    countApplication: (id) => pick(threads, id).countApplication(id),
+    countApplication: (id, request) => pick(threads, id).countApplication(id, request),
     connectEdge: (port) => pick(threads, edges++).connectEdge(port),
     // A sum that left out a slow thread would look like a counter reset.
     metrics: async () => mergeSamples((await gather((thread) => thread.metrics())).flat()),

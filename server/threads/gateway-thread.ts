@@ -69,7 +69,10 @@ import {
 } from './http-frontend.ts';
 import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
-import { countApplicationRequest } from '../../api/admission/application-rate.ts';
+import {
+  countApplicationRequest,
+  type CountedRequest,
+} from '../../api/admission/application-rate.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
@@ -388,8 +391,8 @@ class GatewayThread implements AdminGateway {
   }
 
   /** Counts a call to the gRPC port toward its application's rate limit. */
-  async countApplication(id: ApplicationId): Promise<void> {
-    countApplicationRequest(id, this.#gateway);
+  async countApplication(id: ApplicationId, request?: CountedRequest): Promise<void> {
+    countApplicationRequest(id, this.#gateway, request);
   }
 
   getSendCounts(): Promise<readonly number[]> {

@@ -223,7 +223,7 @@ export class HttpFrontend {
     const { settings, gateway, identity, verifier, getRemoteGateways, operators, serverApi, log } =
       this.#options;
     const admission = new Admission({
-      countApplication: (id, userId) => countApplicationRequest(id, gateway, userId),
+      countApplication: (id, request) => countApplicationRequest(id, gateway, request),
       verifyToken: this.#options.verifyServiceToken,
       serverApi,
       applicationWork: serverApi,

@@ -69,6 +69,8 @@ OVERRIDES = {
         "Conversations.GetInvite Conversations.AcceptInvite": lambda f: {"code": f.invite["code"]},
         "Conversations.OpenGroupDm": lambda f: {"userIds": [f.peer, f.bot]},
         "Media.OpenParts Media.Complete": lambda f: {"mediaId": f.upload},
+        # Reading `bot` adds the bot to the group.
+        "Messages.SendTyping": lambda f: {"conversationId": f.bot and f.group},
         "Plain.put-media-media_id": lambda f: {"media_id": f.upload},
         "Server.DeleteMessage Server.GetMessage": lambda f: {"sequence": f.app_group["sequence"]},
         "Server.GetThread": lambda f: {"root": f.app_group["sequence"]},
@@ -133,6 +135,7 @@ EXAMPLES = {
         "Server.MuteMember": lambda f: {"untilMs": int(time.time() + 3600) * 1000},
         "Server.SearchMessages": lambda f: {"query": "hello"},
         "Server.SendMessage": app_message,
+        "Server.SendTyping": lambda f: {"conversation": f.app_group["key"]},
         "Server.UploadFile": lambda f: {"mimeType": "text/plain", "data": "aGk="},
         "Server.UpsertConversation": lambda f: {"key": unique_name(), "name": "Order"},
         "Server.UpsertUser": lambda f: {"id": unique_name()},

@@ -128,7 +128,7 @@ def get_token(name, scheme):
         return SERVICE_TOKEN
     if name == "Channels.SetDefault":
         return ADMIN_TOKEN
-    return BOT_TOKEN if name == "Bots.SetCommands" else fixtures[name].user["accessToken"]
+    return BOT_TOKEN if name in ("Bots.SetCommands", "Messages.SendTyping") else fixtures[name].user["accessToken"]
 
 
 @schemathesis.hook

@@ -170,6 +170,18 @@ const ACCESS: Readonly<Record<string, Access>> = {
   },
   'Sync.ListConversations': { serves: 'signed-in' },
   'Sync.SyncConversation': { serves: MEMBERS, request: conversationRequest },
+  'Messages.SendTyping': {
+    serves: ['SCOPE_REQUIRED', 'SCOPE_REQUIRED'],
+    request: conversationRequest,
+  },
+  'Messages.StopPreview': {
+    serves: MEMBERS,
+    request: ({ conversationId, owner }) => ({
+      conversationId,
+      userId: owner.userId,
+      clientMessageId: randomUUID(),
+    }),
+  },
   'Messages.Send': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({

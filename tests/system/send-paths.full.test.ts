@@ -18,6 +18,7 @@ import { BrokerService, PublishRequestSchema } from '../../proto/gen/parley/brok
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { listen } from '../../services/push/testing/fake-service.ts';
 import { ApplicationsFixture, TestUser } from './applications/fixture.ts';
+import { testLivePreviews } from './live-preview-cases.ts';
 import {
   createCases,
   POLL,
@@ -251,6 +252,8 @@ describe('every send path', () => {
       assert.deepEqual(await readOutcome(await callServerApi(bearer, to, body, sender), to), body);
     }
   });
+
+  testLivePreviews(() => ({ fixture, token, ana, bob, bot }));
 
   // This test confines the built-in application, so it comes last.
   it("drops a forward that staff can read, but that is outside the token's application", async () => {

@@ -38,7 +38,12 @@ import type {
 } from '../../../api/methods/contract.ts';
 import type { Effect, RowEvent, RowVerdict } from './contract.ts';
 import { getUsablePosition, type SyncPosition } from '../../../api/sync/sync-token.ts';
-import { PREVIEW_BACKLOG_BYTES_MAX, TypingTracker, type PreviewUpdate, type Typist } from './typing.ts';
+import {
+  PREVIEW_BACKLOG_BYTES_MAX,
+  TypingTracker,
+  type PreviewUpdate,
+  type Typist,
+} from './typing.ts';
 
 type Phase = 'new' | 'verifying' | 'routing' | 'live' | 'closed';
 type Hello = NonNullable<ClientFrame['hello']>;

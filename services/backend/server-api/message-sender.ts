@@ -11,7 +11,10 @@ import { sendTyping } from '../../../api/messages/typing-calls.ts';
 import { parseAddress } from '../../../api/methods/address.ts';
 import type { PublishDependencies } from '../../../api/runtime/service-send.ts';
 import { getCodec, type Fields, type Plain } from '../../../proto/codec.ts';
-import type { Commit, SendTypingResponse } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
+import type {
+  Commit,
+  SendTypingResponse,
+} from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { SendTypingRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { MediaService } from '../../media/media.ts';
@@ -137,8 +140,11 @@ export class MessageSender {
     const { store, media } = this.#options;
     const { conversation } = send;
     const command = encodeDecidedSend(send, decision);
-    const commit = await store.propose(command, text).catch((thrown: unknown) =>
-      this.#rethrow(explainVeto(toParleyError(thrown), decision.error), conversation));
+    const commit = await store
+      .propose(command, text)
+      .catch((thrown: unknown) =>
+        this.#rethrow(explainVeto(toParleyError(thrown), decision.error), conversation),
+      );
     if (send.changes > 0) await runRoutine(reportMediaChange(send), { files: media });
     return toCommitResponse(commit, send);
   }
@@ -149,7 +155,8 @@ export class MessageSender {
     if (reason === 'ENCRYPTION_MISMATCH') throw encryptedError();
     if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw error;
     // The broker hides a conversation from non-members. This query fails only if the conversation does not exist.
-    if ((await this.#options.store.readDetails(conversation)).deleted) throw unknownConversationError();
+    if ((await this.#options.store.readDetails(conversation)).deleted)
+      throw unknownConversationError();
     throw new ParleyError(
       'NOT_A_MEMBER',
       'the sender is not a member of this conversation: add them with UpsertMembers',

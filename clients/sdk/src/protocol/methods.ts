@@ -51,6 +51,8 @@ export interface MethodRequests {
   readonly 'Media.Delete': DeleteMediaRequestInput;
   readonly 'Media.MakeLinkCard': MakeLinkCardRequestInput;
   readonly 'Messages.Send': SendRequestInput;
+  readonly 'Messages.SendTyping': SendTypingRequestInput;
+  readonly 'Messages.StopPreview': StopPreviewRequestInput;
   readonly 'Messages.List': ListMessagesRequestInput;
   readonly 'Messages.ListRows': ListRowsRequestInput;
   readonly 'Messages.Report': ReportRequestInput;
@@ -386,6 +388,21 @@ type SendRequestInput = {
   readonly clientMessageId?: string | undefined;
   readonly body?: ContentInput | undefined;
   readonly knownSequence?: number | undefined;
+};
+
+type SendTypingRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly clientMessageId?: string | undefined;
+  readonly markdown?: string | undefined;
+  readonly threadRoot?: number | undefined;
+  readonly state?: string | undefined;
+  readonly replyTo?: number | undefined;
+};
+
+type StopPreviewRequestInput = {
+  readonly conversationId?: string | undefined;
+  readonly userId?: string | undefined;
+  readonly clientMessageId?: string | undefined;
 };
 
 type ListMessagesRequestInput = {
@@ -1174,6 +1191,8 @@ export interface MethodResponses {
   readonly 'Media.Delete': DeleteMediaResponse;
   readonly 'Media.MakeLinkCard': MakeLinkCardResponse;
   readonly 'Messages.Send': Commit;
+  readonly 'Messages.SendTyping': SendTypingResponse;
+  readonly 'Messages.StopPreview': StopPreviewResponse;
   readonly 'Messages.List': ListMessagesResponse;
   readonly 'Messages.ListRows': ListRowsResponse;
   readonly 'Messages.Report': ReportResponse;
@@ -1462,6 +1481,15 @@ export type Commit = {
   readonly queued?: number;
   readonly replayed?: boolean;
 };
+
+export type SendTypingResponse = {
+  readonly stopRequested?: boolean;
+  readonly textHidden?: boolean;
+  readonly intervalMs?: number;
+  readonly alreadySent?: boolean;
+};
+
+export type StopPreviewResponse = object;
 
 export type ListMessagesResponse = {
   readonly messages?: readonly Message[];

@@ -129,6 +129,8 @@ export function listCases(target: Ids, own: Own): Cases {
     'Notifications.ListActivity': [{}, group],
     'Notify.Send': [{ userId, title: name }, { user, title: name }, { user: target.externalId, title: name }],
 
+    'Messages.SendTyping': chats,
+    'Messages.StopPreview': chats.map((chat) => ({ ...chat, userId, clientMessageId: randomUUID() })),
     'Messages.Send': [
       ...chats.map((chat) => ({ to: chat.conversationId, body })),
       ...copies.map((message) => ({ to: own.conversationId, body: { message } })),
@@ -245,6 +247,12 @@ export function listCases(target: Ids, own: Own): Cases {
     'Server.UpsertMembers': serverMembers.map((member) => ({ conversation: member.conversation, members: [{ user: member.user, role: 'member' }] })),
     'Server.SendMessage': listSends(),
     'Server.BatchSendMessages': [{ messages: listSends() }],
+    'Server.SendTyping': [
+      ...references,
+      ...serverMembers.map((member) => ({ conversation: member.conversation, sender: member.user })),
+      { sender: toReference(own.ownerId), recipient: user },
+      { sender: user, recipient: toReference(target.ownerId) },
+    ].map((typing) => Object.assign({ idempotencyKey: 'preview', markdown: name }, typing)),
     'Server.ListMessages': references,
     'Server.GetUnreadCounts': [{ user }, { user: agent }],
     'Server.GetMessage': [{ conversation, sequence }],
