@@ -1,9 +1,9 @@
 /** The `answers` scenario: an application streams many answers at once, while other users send messages. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TestClient } from '../gateways/testing/test-client.ts';
 import { createUsers, mapParallel, type Account } from './accounts.ts';
 import { createApplication, openAdmin, signInUsers, type Api } from './applications.ts';
 import { Histogram } from './histogram.ts';
+import { JsonClient } from './json-client.ts';
 import { getProcessTree, readCpuSeconds } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { startPushService } from './push-service.ts';
@@ -12,7 +12,7 @@ import type { ServerUnderLoad } from './server-process.ts';
 interface Chat {
   readonly key: string;
   readonly conversationId: string;
-  readonly reader: TestClient;
+  readonly reader: JsonClient;
 }
 
 const TOKENS = 600;
@@ -22,6 +22,7 @@ const ANSWER = ''.padEnd(
   TOKENS * TOKEN_LENGTH,
   '## How to retry\n\nSend the **same key** again, and wait for `retryAfterMs` first.\n\n- A retry is safe.\n\n',
 );
+const MESSAGE = { message: { text: { body: 'Lunch at noon?' } } };
 const OTHER_USERS = 10;
 const SEND_INTERVAL_MS = 10;
 const BASELINE_MS = 5000;
@@ -53,7 +54,7 @@ export async function runAnswers(server: ServerUnderLoad, options: BenchOptions)
   let pushes = 0;
   const stopPushes = await startPushService(server.url, users.slice(count), () => pushes++);
 
-  for (const { reader } of chats) reader.messageSizes.length = reader.frames.length = 0;
+  for (const { reader } of chats) reader.receivedBytes = reader.pushes.length = 0;
   const pids = server.pid === undefined ? [] : getProcessTree(server.pid);
   const cpuBefore = readCpuSeconds(pids);
   const updates = new Histogram();
@@ -77,17 +78,13 @@ export async function runAnswers(server: ServerUnderLoad, options: BenchOptions)
 }
 
 /** Uses JSON, which is the larger format. */
-async function connect(
+function connect(
   { webSocketUrls }: ServerUnderLoad,
   users: readonly Account[],
   i: number,
-): Promise<TestClient> {
-  const client = new TestClient({
-    url: webSocketUrls[i % webSocketUrls.length] ?? '',
-    format: 'json',
-  });
-  await client.hello(users[i]?.accessToken ?? '', { features: ['previews'] });
-  return client;
+): Promise<JsonClient> {
+  const client = new JsonClient(webSocketUrls[i % webSocketUrls.length] ?? '');
+  return client.open({ token: users[i]?.accessToken, features: ['previews'] });
 }
 
 async function streamAnswer(backend: Api, conversation: string, updates: Histogram): Promise<void> {
@@ -106,7 +103,7 @@ async function streamAnswer(backend: Api, conversation: string, updates: Histogr
 
 /** Sends without waiting for earlier commits, until `work` ends. */
 async function measureSends(
-  senders: readonly TestClient[],
+  senders: readonly JsonClient[],
   to: string,
   work: Promise<unknown>,
 ): Promise<Report> {
@@ -114,7 +111,9 @@ async function measureSends(
   const sends: Promise<void>[] = [];
   const send = async (): Promise<void> => {
     const startMs = performance.now();
-    const reply = await senders[sends.length % senders.length]?.sendText(to, 'Lunch at noon?');
+    const reply = await senders[sends.length % senders.length]?.request({
+      send: { to, body: MESSAGE },
+    });
     if (reply?.commit !== undefined) latencies.add((performance.now() - startMs) * 1000);
   };
   const timer = setInterval(() => sends.push(send()), SEND_INTERVAL_MS);
@@ -128,11 +127,14 @@ async function measureSends(
 }
 
 function summarizeReaders(chats: readonly Chat[]): Report {
-  const rows = chats.flatMap(({ reader, conversationId }) => reader.rows(conversationId));
-  const bytes = chats.map(({ reader }) => reader.messageSizes.reduce((sum, size) => sum + size, 0));
+  const rows = chats
+    .flatMap(({ reader }) => reader.pushes)
+    .flatMap((frame) => frame.rows?.items ?? [])
+    .flatMap((item) => item.rows);
+  const bytes = chats.map(({ reader }) => reader.receivedBytes);
   const previewed = chats.map(({ reader }) => {
     let text = '';
-    for (const { typing } of reader.frames)
+    for (const { typing } of reader.pushes)
       if (typing?.state === 'typing' && typing.preview !== undefined)
         text = text.slice(0, typing.preview.offset) + typing.preview.markdown;
     return ANSWER.startsWith(text) ? text.length : 0;

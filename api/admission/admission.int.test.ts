@@ -150,8 +150,9 @@ describe('admission', () => {
       for (const [rule, send] of endpoints)
         for (const [token, outcome, key] of listCallers(rule)) {
           const limiter = gateway.rates[isLive && rule.rate === 'live' ? 'live' : 'requests'];
+          const prefix = rule.name === 'Messages.SendTyping' ? 'typing ' : '';
           const take = (count: number): number =>
-            limiter.take(key ?? '', gateway.nowMs(), count).remaining;
+            limiter.take(prefix + (key ?? ''), gateway.nowMs(), count).remaining;
           const isLimited = isOverLimit && key !== undefined;
           const before = take(isLimited ? limiter.quota : 0);
           assert.equal(

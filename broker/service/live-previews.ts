@@ -138,7 +138,11 @@ export class LivePreviews {
     const key = hex(conversation);
     let activity = this.#conversations.get(key);
     if (activity === undefined || nowMs - activity.windowMs >= WINDOW_MS) {
-      activity = { previews: activity?.previews ?? new Map(), windowMs: nowMs, updates: 0 };
+      activity = {
+        previews: activity?.previews ?? new Map<string, Preview>(),
+        windowMs: nowMs,
+        updates: 0,
+      };
       this.#conversations.set(key, activity);
     }
     const intervalMs = computeIntervalMs(members, PREVIEWS_PER_CONVERSATION_MAX);

@@ -193,7 +193,7 @@ function testSenders(): void {
         untilMs: Date.now() + 3_600_000,
       }),
     'a restriction to admins': ({ ana, path }) =>
-      ana.call(`PATCH ${path}`, { settings: { send: 'admins' } }),
+      ana.call(`PATCH ${path}`, { settings: { history: 'all', send: 'admins', add: 'admins' } }),
     archiving: ({ ana, path }) => ana.call(`PATCH ${path}`, { archived: true }),
     closing: ({ ana, path }) => ana.call(`DELETE ${path}`),
   };
@@ -274,7 +274,7 @@ function testReaders(): void {
   });
 
   for (const [name, fields] of Object.entries({
-    'an encrypted group': { encryption: 'mls' },
+    'an encrypted group': { encryption: 'mls', name: '' },
     'slow mode': { settings: { slowModeMs: 600_000 } },
   }))
     it(`hides the text of a preview in ${name}`, async () => {
