@@ -556,7 +556,7 @@ ServerSendMessageRequest.sender: The user to send as, who must be a member. If e
 ServerSendMessageRequest.idempotencyKey: Any string of 1 to 255 characters. A retry with the same key returns the original response. Keys are remembered for at least ten minutes, and each sender's last 64 keys in a conversation for a day.
 ServerSendMessageRequest.text: Plain text.
 ServerSendMessageRequest.body: Any content that a client can send. A system message can also have buttons. The \`userId\` of a mention can be your application's ID for the user.
-ServerSendMessageRequest.markdown: [Markdown](docs/build/server-messages.md#markdown) of up to 8,000 code points, which is stored as formatted text. You can combine it with a \`body\` whose message or edit has no text.
+ServerSendMessageRequest.markdown: Markdown of up to 8,000 code points, which is stored as formatted text. You can combine it with a \`body\` whose message or edit has no text.
 ServerSendTypingRequest: Set \`conversation\`, \`recipient\` and \`sender\` as in \`SendMessageRequest\`.
 ServerSendTypingRequest.idempotencyKey: The key of the message that will replace the preview. Required with \`markdown\`, \`threadRoot\` or \`replyTo\`.
 ServerSendTypingRequest.markdown: The whole text so far, of up to 8,000 code points.

@@ -1,6 +1,6 @@
 /** Live previews and Markdown sends. These tests share the server of send-paths.full.test.ts, which has a send hook. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { afterEach, it } from 'mocha';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -278,6 +278,9 @@ function testReaders(): void {
     'slow mode': { settings: { slowModeMs: 600_000 } },
   }))
     it(`hides the text of a preview in ${name}`, async () => {
+      if ('encryption' in fields)
+        for (const user of [getWorld().ana, getWorld().bob])
+          await user.call('POST /v1/keys', { accountKey: randomBytes(32).toString('base64') });
       const { ana, to, post } = await setUp({ ...fields, members: [getWorld().bob.userId] });
       await post('messages', { text: 'First', idempotencyKey: 'first' });
       const reader = await watch(ana, to);

@@ -2142,7 +2142,7 @@ export type SendMessageRequest = Message<"parley.server.v1.SendMessageRequest"> 
   body?: Content | undefined;
 
   /**
-   * [Markdown](docs/build/server-messages.md#markdown) of up to 8,000 code points, which is stored as formatted text.
+   * Markdown of up to 8,000 code points, which is stored as formatted text.
    * You can combine it with a `body` whose message or edit has no text.
    *
    * @generated from field: string markdown = 7;
