@@ -23,12 +23,14 @@ describe('the readers of a profile', () => {
     assert.deepEqual(reader.stale, ['ana', 'ana']);
   });
 
-  it('are notified of the profile that no longer fits', () => {
+  it('lose the least recently read profile at the limit, without a hint to read it again', () => {
     const readers = new ProfileReaders();
     const reader = createReader();
     for (let i = 0; i < PROFILES_PER_READER_MAX; i++) readers.add(reader, String(i));
-    assert.equal(reader.stale.length, 0);
+    readers.add(reader, '0');
     readers.add(reader, 'more');
-    assert.deepEqual(reader.stale, ['0']);
+    assert.equal(reader.stale.length, 0);
+    for (const userId of ['0', '1', '2', 'more']) readers.onChange(userId);
+    assert.deepEqual(reader.stale, ['0', '2', 'more']);
   });
 });

@@ -6,7 +6,10 @@ export interface ProfileReader {
   onProfileStale(userId: string): void;
 }
 
-/** Beyond this, a reader's oldest profile is reported as stale. */
+/**
+ * Beyond this, the least recently read profile is left to the client's periodic refresh. Reporting it as stale would
+ * make the client read it again and displace the next one, without end.
+ */
 export const PROFILES_PER_READER_MAX = 1_000;
 
 export class ProfileReaders {
@@ -15,12 +18,12 @@ export class ProfileReaders {
 
   add(reader: ProfileReader, userId: string): void {
     const userIds = this.#byReader.get(reader) ?? new Set<string>();
+    userIds.delete(userId);
     this.#byReader.set(reader, userIds.add(userId));
     this.#byUser.set(userId, (this.#byUser.get(userId) ?? new Set<ProfileReader>()).add(reader));
     if (userIds.size <= PROFILES_PER_READER_MAX) return;
     const [oldest = ''] = userIds;
     this.#forget(reader, oldest);
-    reader.onProfileStale(oldest);
   }
 
   remove(reader: ProfileReader): void {
