@@ -51,6 +51,7 @@ import { INVITATION_TERMS } from './migrations/0051-invitation-terms.ts';
 import { KEY_GENERATIONS } from './migrations/0054-key-generations.ts';
 import { LONG_SESSIONS_AND_ADMIN_NOTICES } from './migrations/0056-long-sessions-and-admin-notices.ts';
 import { IMPORT_SOURCES } from './migrations/0060-import-sources.ts';
+import { ENABLE_TIMES } from './migrations/0067-enable-times.ts';
 import { RESTORED_SESSIONS } from './migrations/0059-restored-sessions.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
@@ -106,4 +107,5 @@ export const MIGRATIONS: readonly Migration[] = [
   LONG_SESSIONS_AND_ADMIN_NOTICES,
   RESTORED_SESSIONS,
   IMPORT_SOURCES,
+  ENABLE_TIMES,
 ];

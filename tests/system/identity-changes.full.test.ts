@@ -54,6 +54,21 @@ describe('account changes since a transaction horizon', () => {
     assert.equal(Number(row?.['updated_at']), updateTimeMs);
   });
 
+  it('report an account that was enabled again', async () => {
+    const { userId } = (await fixture.signUp('ann')).user;
+    const backdate = {
+      name: 'test_backdate',
+      text: 'update users set updated_at = to_timestamp(1)',
+    };
+    await fixture.stores.database.query(backdate, []);
+    const listChanged = async () =>
+      (await fixture.node.identity.listEventsSince(3_000)).profiles.map((each) => each.userId);
+    await fixture.stores.administration.setDisabled(userId, 2_000);
+    assert.deepEqual(await listChanged(), []);
+    await fixture.stores.administration.setDisabled(userId, undefined);
+    assert.deepEqual(await listChanged(), [userId]);
+  });
+
   it('include a revocation that commits after a later transaction', async () => {
     const { identity } = fixture.node;
     await fixture.signUp('ann');

@@ -34,7 +34,7 @@ interface UserWatcherDependencies {
 const LATE_MS = 60_000;
 const SETTLE_MS = 60_000;
 const LAST_CHANGE = `select greatest((select max(updated_at) from users), (select max(suspended_at) from users),
-  (select max(changed_at) from contacts))`;
+  (select max(enabled_at) from users), (select max(changed_at) from contacts))`;
 
 export class UserWatcher {
   readonly #deps: UserWatcherDependencies;

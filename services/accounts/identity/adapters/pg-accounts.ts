@@ -210,13 +210,15 @@ const HIDING_READS: Statement = {
 /** Returns the newest changes and omits an application's new users, so that a large import does not hide later changes. */
 const CHANGED_PROFILES: Statement = {
   name: 'users_changed',
-  text: `(select user_id, updated_at, xmin from users
-      where updated_at > $1 and (suspended_at is null or suspended_at <= updated_at)
-        and (version > 1 or external_key is null) and ${buildHorizonFilter('$3')}
-      order by updated_at desc limit $2)
-    union all (select user_id, suspended_at, xmin from users
-      where suspended_at > $1 and suspended_at > updated_at and ${buildHorizonFilter('$3')}
-      order by suspended_at desc limit $2)`,
+  text: `select user_id, greatest(updated_at, suspended_at, enabled_at) as updated_at, xmin from users
+    where user_id = any(array(
+      (select user_id from users where updated_at > $1 and (version > 1 or external_key is null)
+        and ${buildHorizonFilter('$3')} order by updated_at desc limit $2)
+      union all (select user_id from users where suspended_at > $1 and suspended_at > updated_at
+        and ${buildHorizonFilter('$3')} order by suspended_at desc limit $2)
+      union all (select user_id from users where enabled_at > $1
+        and ${buildHorizonFilter('$3')} order by enabled_at desc limit $2)))
+    order by 2 desc`,
   isRead: true,
   allowsStandby: true,
 };

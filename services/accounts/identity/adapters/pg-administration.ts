@@ -169,10 +169,9 @@ const DISABLE: Statement = {
   text: `update users set suspended_at = $2, version = version + 1
     where user_id = $1 and suspended_at is null returning user_id`,
 };
-/** For the same reason, other users see this change only at their next periodic refresh of the profile. */
 const ENABLE: Statement = {
   name: 'admin_user_enable',
-  text: `update users set suspended_at = null, version = version + 1
+  text: `update users set suspended_at = null, enabled_at = now(), version = version + 1
     where user_id = $1 and suspended_at is not null returning user_id`,
 };
 /** The user's devices are notified, just like for any other profile change. */
