@@ -165,6 +165,17 @@ describe('the controls of the web client', () => {
     await button('Confirm').waitFor();
   });
 
+  it('start a different 2FA action while one is in flight', async () => {
+    await openSettings('Two-factor authentication');
+    await page.getByLabel('Current password').fill('not the password');
+    const link = await page.evaluateHandle(holdRequests, '/v1/');
+    await button('Add an authenticator app').click();
+    await button('Add a passkey').click();
+    await waitFor(() => link.evaluate(({ held }) => held.length === 2), 'both requests');
+    await link.evaluate(({ release }) => release());
+    await page.getByRole('dialog').getByRole('alert').waitFor();
+  });
+
   it('change the password once, also after an error', async () => {
     await openSettings('Change password');
     await page.getByLabel('Current password').fill('not the password');

@@ -66,6 +66,9 @@ export function useCommands(
   return { offered, active, choose, onKey, update };
 }
 
+/** A hidden command stays in the composer until its bot has it, where the user could send it again. */
+const draftsInFlight = new WeakSet<object>();
+
 /** Sends the draft to its bot if it is a hidden command. Returns false if it is an ordinary message. */
 export function trySendHidden(
   client: Client,
@@ -78,11 +81,16 @@ export function trySendHidden(
       ? findHiddenRecipient(draft.text, listCommands(client, conversation))
       : undefined;
   if (bot === undefined) return false;
-  conversation.bots.run(bot.userId, draft.text.trim()).then(
-    // Do not clear the draft if the user has typed anything in the meantime.
-    () => conversation.draft.get() === draft && conversation.draft.set({ text: '' }),
-    (error: unknown) => refuse(getReason(error)),
-  );
+  if (draftsInFlight.has(draft)) return true;
+  draftsInFlight.add(draft);
+  conversation.bots
+    .run(bot.userId, draft.text.trim())
+    .finally(() => draftsInFlight.delete(draft))
+    .then(
+      // Do not clear the draft if the user has typed anything in the meantime.
+      () => conversation.draft.get() === draft && conversation.draft.set({ text: '' }),
+      (error: unknown) => refuse(getReason(error)),
+    );
   return true;
 }
 

@@ -100,36 +100,35 @@ function useFactorActions(
   );
   const typed = (name: string): string =>
     form.current === null ? '' : readField(form.current, name);
-  const act = (work: (password: string) => Promise<readonly string[]>): void =>
-    run(() => work(typed('password')).then(setCodes).then(changed));
+  const act = (key: string, work: (password: string) => Promise<readonly string[] | void>): void =>
+    run(async () => {
+      const created = await work(typed('password'));
+      // An action that finishes later must not hide the codes.
+      if (created?.length) setCodes(created);
+      changed();
+    }, key);
   return {
     app,
     codes,
     error: errorText,
     addApp: () =>
-      act(async (password) => {
-        setApp(await ways.beginFactor({ kind: 'totp', password }));
-        return [];
-      }),
+      act('app', (password) => ways.beginFactor({ kind: 'totp', password }).then(setApp)),
     confirmApp: () =>
-      act(async () => {
+      act('confirm', async () => {
         const made = await ways.addFactor({ ticket: app?.ticket ?? '', code: typed('code') });
         setApp(undefined);
         return made;
       }),
     addPasskey: () =>
-      act(async (password) => {
+      act('passkey', async (password) => {
         const { ticket, options = '' } = await ways.beginFactor({ kind: 'passkey', password });
         const passkey = await createPasskey(options);
         // Don't show an error if the user dismissed the browser's prompt.
         return passkey === undefined ? [] : ways.addFactor({ ticket, passkey });
       }),
-    newCodes: () => act((password) => ways.newRecoveryCodes({ password })),
+    newCodes: () => act('codes', (password) => ways.newRecoveryCodes({ password })),
     remove: ({ factorId }) =>
-      act(async (password) => {
-        await ways.removeFactor({ factorId, password });
-        return [];
-      }),
+      act(factorId, (password) => ways.removeFactor({ factorId, password })),
   };
 }
 
