@@ -77,7 +77,12 @@ function AttachmentItem(given: ItemProps): ReactNode {
     case 'picture':
       return <ImageAttachment {...props} />;
     case 'video':
-      return <VideoAttachment {...props} />;
+      return (
+        <>
+          <VideoAttachment {...props} />
+          <FileAttachment {...props} />
+        </>
+      );
     case 'voice':
       return (
         <>
