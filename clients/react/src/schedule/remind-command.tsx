@@ -17,6 +17,7 @@ import { useSaveScheduled } from './schedule-sheets.tsx';
 import { describeScheduleError, formatDueTime } from './schedule-text.ts';
 import { ReminderList } from './scheduled-list.tsx';
 import { TimeSheet } from './time-sheet.tsx';
+import { useAction } from '../ui/use-action.ts';
 
 interface RemindCommandProps {
   readonly conversation: Conversation;
@@ -55,7 +56,7 @@ function NewReminder(props: RemindCommandProps): ReactNode {
   const notify = useToast();
   const [parsed] = useState(() => parseRemind(command, Date.now()));
   const [note, setNote] = useState(parsed.text);
-  const [error, setError] = useState<string>();
+  const { run, error } = useAction((thrown) => describeScheduleError(getReason(thrown)));
   const notes = client.direct(client.me.get().userId);
   const leavesEncryption = useStore(conversation.info).encrypted && !notes.info.get().encrypted;
   const save = useSaveReminder(notes, () => clearDraft(conversation, command));
@@ -68,13 +69,11 @@ function NewReminder(props: RemindCommandProps): ReactNode {
   useEffect(() => {
     if (immediateMs === undefined || hasStarted.current) return;
     hasStarted.current = true;
-    save(note, immediateMs).then(
-      () => {
-        notify(text.confirmed(formatDueTime(immediateMs)));
-        onClose();
-      },
-      (thrown: unknown) => setError(describeScheduleError(getReason(thrown))),
-    );
+    run(async () => {
+      await save(note, immediateMs);
+      notify(text.confirmed(formatDueTime(immediateMs)));
+      onClose();
+    });
   });
   if (immediateMs !== undefined && error === undefined)
     return (

@@ -9,6 +9,7 @@ import { MainControls } from './call-controls.tsx';
 import { describeCallError } from './call-errors.ts';
 import { Video } from './call-tiles.tsx';
 import { useFocusShortcut } from './use-focus-shortcut.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 
 interface CallBarProps {
   readonly call: Call;
@@ -20,6 +21,7 @@ interface CallBarProps {
 export function CallBar({ call, title, status, onExpand }: CallBarProps): ReactNode {
   const bar = useRef<HTMLElement>(null);
   const toast = useToast();
+  const { run } = useAction((error) => toast(describeCallError(error)));
   const { peers, video, tracks } = useStore(call);
   useFocusShortcut(bar);
   const sending = peers.filter((peer) => peer.connection === 'connected' && peer.video !== 'off');
@@ -41,10 +43,7 @@ export function CallBar({ call, title, status, onExpand }: CallBarProps): ReactN
         </span>
         <Icon name="expand" />
       </button>
-      <MainControls
-        call={call}
-        report={(change) => void change.catch((error: unknown) => toast(describeCallError(error)))}
-      />
+      <MainControls call={call} run={run} />
     </aside>
   );
 }

@@ -5,6 +5,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { describeCallError } from './call-errors.ts';
 import { RoundButton } from './round-button.tsx';
+import { type Action, useAction } from '@parley/react/internal/ui/use-action.ts';
 
 interface ControlsProps {
   readonly call: Call;
@@ -16,15 +17,13 @@ export function CallControls(props: ControlsProps): ReactNode {
   const { call } = props;
   const { video, phase, isCameraUnavailable } = useStore(call);
   const [hasDevices, setHasDevices] = useState(false);
-  const [error, setError] = useState('');
+  const { run, error, setError } = useAction(describeCallError);
   const text = strings.call;
   const notice = error || (isCameraUnavailable && text.cameraUnavailable);
   const disabled = phase === 'starting';
-  const report = (change: Promise<void>, message?: string): void => {
-    setError('');
-    change.catch((thrown: unknown) => setError(message ?? describeCallError(thrown)));
-  };
   const isScreen = video === 'screen';
+  const toggleScreen = (): Promise<void> =>
+    call.setVideo(isScreen ? 'off' : 'screen').catch(() => setError(text.notShared));
   return (
     <>
       {notice && (
@@ -32,7 +31,7 @@ export function CallControls(props: ControlsProps): ReactNode {
           {notice}
         </p>
       )}
-      {hasDevices && <DeviceFields {...props} report={report} />}
+      {hasDevices && <DeviceFields {...props} run={run} />}
       <div className="call-controls">
         <RoundButton
           icon="settings"
@@ -47,10 +46,10 @@ export function CallControls(props: ControlsProps): ReactNode {
             label={isScreen ? text.stopSharing : text.share}
             tone={isScreen ? 'on' : undefined}
             disabled={disabled}
-            onClick={() => report(call.setVideo(isScreen ? 'off' : 'screen'), text.notShared)}
+            onClick={() => run(toggleScreen, ['screen', video])}
           />
         )}
-        <MainControls call={call} report={report} />
+        <MainControls call={call} run={run} />
       </div>
     </>
   );
@@ -58,11 +57,10 @@ export function CallControls(props: ControlsProps): ReactNode {
 
 interface MainControlsProps {
   readonly call: Call;
-  /** Shows the error if the change fails. */
-  readonly report: (change: Promise<void>) => void;
+  readonly run: Action['run'];
 }
 
-export function MainControls({ call, report }: MainControlsProps): ReactNode {
+export function MainControls({ call, run }: MainControlsProps): ReactNode {
   const { isMuted, video, phase } = useStore(call);
   const isCamera = video === 'camera';
   const text = strings.call;
@@ -73,7 +71,7 @@ export function MainControls({ call, report }: MainControlsProps): ReactNode {
         label={isCamera ? text.cameraOff : text.cameraOn}
         tone={isCamera ? undefined : 'off'}
         disabled={phase === 'starting'}
-        onClick={() => report(call.setVideo(isCamera ? 'off' : 'camera'))}
+        onClick={() => run(() => call.setVideo(isCamera ? 'off' : 'camera'), ['camera', video])}
       />
       <RoundButton
         icon="mic"
@@ -90,8 +88,8 @@ function DeviceFields({
   call,
   speakerId,
   setSpeakerId,
-  report,
-}: ControlsProps & { readonly report: (change: Promise<void>) => void }): ReactNode {
+  run,
+}: ControlsProps & MainControlsProps): ReactNode {
   const { tracks, video } = useStore(call);
   const [devices, setDevices] = useState<readonly MediaDeviceInfo[]>([]);
   useEffect(() => {
@@ -110,7 +108,9 @@ function DeviceFields({
           <select
             value={input ? tracks[input]?.getSettings().deviceId : speakerId}
             onChange={({ target: { value } }) =>
-              input ? report(call.selectDevice(input, value)) : setSpeakerId(value)
+              input
+                ? run(() => call.selectDevice(input, value), [input, value])
+                : setSpeakerId(value)
             }
           >
             {options.map(({ deviceId, label }) => (

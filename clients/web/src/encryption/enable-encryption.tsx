@@ -14,6 +14,7 @@ import { strings } from '../i18n/strings.ts';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
 import { useLockoutWarning } from './lockout-warning.tsx';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 
 export function EnableEncryption({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useInfo(conversation);
@@ -30,44 +31,35 @@ export function EnableEncryption({ conversation }: { conversation: Conversation 
   return <EnableButton conversation={conversation} isGroup={isGroup} />;
 }
 
-type Step = 'idle' | 'asking' | 'busy' | { readonly error: unknown };
-
 function EnableButton(props: { conversation: Conversation; isGroup: boolean }): ReactNode {
   const endToEnd = useEndToEnd();
   const { phase } = useEncryption();
   const show = useEncryptionSheet();
   const isReadOnly = useIsReadOnly();
-  const [step, setStep] = useState<Step>('idle');
+  const [isAsking, setAsking] = useState(false);
+  const { run, isBusy, error } = useAction((thrown) => thrown);
   const enable = (): void => {
-    setStep('busy');
-    endToEnd.enable(props.conversation.id).then(
-      () => setStep('idle'),
-      (error: unknown) => setStep({ error }),
-    );
+    setAsking(false);
+    run(() => endToEnd.enable(props.conversation.id));
   };
-  const requestConfirmation = (): void => {
-    setStep('busy');
-    const confirm = (): void => {
-      setStep('asking');
-      // The confirmation appears once this device is linked.
-      if (endToEnd.state.get().phase === 'locked') show('unlock');
-    };
-    endToEnd.unlockIfUnused().then(confirm, confirm);
+  const requestConfirmation = async (): Promise<void> => {
+    await endToEnd.unlockIfUnused().catch(() => undefined);
+    setAsking(true);
+    // The confirmation appears once this device is linked.
+    if (endToEnd.state.get().phase === 'locked') show('unlock');
   };
-  if (step === 'asking' && phase !== 'locked')
-    return <Confirmation {...props} onCancel={() => setStep('idle')} onConfirm={enable} />;
+  if (isAsking && phase !== 'locked')
+    return <Confirmation {...props} onCancel={() => setAsking(false)} onConfirm={enable} />;
   return (
     <>
-      {typeof step === 'object' && (
-        <EnableError error={step.error} conversation={props.conversation} />
-      )}
+      {error !== undefined && <EnableError error={error} conversation={props.conversation} />}
       <button
         type="button"
         className="button"
-        disabled={isReadOnly || step === 'busy'}
-        onClick={requestConfirmation}
+        disabled={isReadOnly || isBusy}
+        onClick={() => run(requestConfirmation)}
       >
-        {step === 'busy' ? strings.oneMoment : strings.turnOnEncryption}
+        {isBusy ? strings.oneMoment : strings.turnOnEncryption}
       </button>
     </>
   );

@@ -1,9 +1,10 @@
 /** Warns about the users who may be unable to read a chat once it is encrypted. */
 import { callMethod, type Client } from '@parley/sdk';
 import { useClient, usePerson } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 
 interface KeyStatus {
   readonly userId: string;
@@ -19,20 +20,12 @@ const PAGES_MAX = 2;
 export function useLockoutWarning(of: readonly string[] | string): ReactNode {
   const client = useClient();
   const key = JSON.stringify(of);
-  const [result, setResult] = useState<{ key: string; accounts?: KeyStatus[] }>();
-  useEffect(() => {
-    let isStale = false;
-    findUsersAtRisk(client, JSON.parse(key) as string[] | string).then(
-      (accounts) => isStale || setResult({ key, accounts }),
-      () => isStale || setResult({ key }),
-    );
-    return () => {
-      isStale = true;
-    };
-  }, [client, key]);
-  if (result?.key !== key) return undefined;
-  if (result.accounts === undefined) return <p role="alert">{strings.lockoutUnknown}</p>;
-  return result.accounts.length === 0 ? null : <Warning accounts={result.accounts} />;
+  const { value: accounts, isCurrent } = useRequest(
+    useCallback(() => findUsersAtRisk(client, JSON.parse(key) as string[] | string), [client, key]),
+  );
+  if (!isCurrent) return undefined;
+  if (accounts === undefined) return <p role="alert">{strings.lockoutUnknown}</p>;
+  return accounts.length === 0 ? null : <Warning accounts={accounts} />;
 }
 
 function Warning({ accounts }: { accounts: readonly KeyStatus[] }): ReactNode {

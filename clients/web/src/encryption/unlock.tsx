@@ -2,7 +2,7 @@
  * Unlocks a device that is missing its account's keys. The user can link it from another device, enter the recovery
  * code, or create new keys.
  */
-import { type ReactNode, useCallback, useEffect, useState } from 'react';
+import { type ReactNode, useCallback, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
@@ -13,7 +13,7 @@ import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
-import { describeError } from '@parley/react/internal/text/reason-text.ts';
+import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { useHasOtherLinkedDevice } from './use-linked-device.ts';
 
 export interface UnlockSheetProps {
@@ -107,18 +107,10 @@ export function Unlock(): ReactNode {
 
 function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
   const endToEnd = useEndToEnd();
-  const [code, setCode] = useState('');
-  const [problem, setProblem] = useState('');
-  const requestCode = useCallback(() => {
-    setProblem('');
-    const show = async (): Promise<void> => {
-      const link = await endToEnd.link(scanned);
-      setCode(link.code);
-      await link.linked;
-    };
-    show().catch((error: unknown) => setProblem(describeError(error)));
-  }, [endToEnd, scanned]);
-  useEffect(requestCode, [requestCode]);
+  const link = useRequest(useCallback(() => endToEnd.link(scanned), [endToEnd, scanned]));
+  const { code = '', linked } = link.value ?? {};
+  const approval = useRequest(useCallback(async () => linked, [linked]));
+  const problem = approval.isCurrent ? (link.errorText ?? approval.errorText) : undefined;
   return (
     <section className="section" aria-label={strings.codeOfThisDevice} aria-busy={code === ''}>
       {scanned === undefined ? (
@@ -130,12 +122,12 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
       ) : (
         <p>{strings.approveOnOtherDevice}</p>
       )}
-      {problem === '' ? (
+      {problem === undefined ? (
         <p className="note waiting-note" role="status">
           {strings.waitingForDevice}
         </p>
       ) : (
-        <ErrorMessage text={problem} onRetry={requestCode} />
+        <ErrorMessage text={problem} onRetry={link.reload} />
       )}
     </section>
   );

@@ -14,6 +14,7 @@ import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';
 import { canAddMembers, canManage } from '@parley/react/internal/info/roles.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
+import { useAction } from '@parley/react/internal/ui/use-action.ts';
 
 interface GroupProps {
   readonly conversation: Conversation;
@@ -84,6 +85,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   const labels = useGroupLabels(conversation);
   const follows = groupDm ? strings.askLeaveGroupDm : strings.askLeaveMore;
   const notify = useToast();
+  const { run } = useAction((error) => notify(describeError(error)));
   const [isConfirming, setConfirming] = useState(false);
   if (!isConfirming) {
     return (
@@ -94,7 +96,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   }
   const leave = (): void => {
     setConfirming(false);
-    conversation.members.leave().catch((error: unknown) => notify(describeError(error)));
+    run(() => conversation.members.leave());
   };
   return (
     <InlineConfirm

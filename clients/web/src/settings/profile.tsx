@@ -90,16 +90,15 @@ function ProfileField({ name, label, ...input }: ProfileFieldProps): ReactNode {
   const showToast = useToast();
   const [typed, setTyped] = useState<string | undefined>(undefined);
   const isUnsaved = useRef(false);
+  const { run } = useAction((error) => {
+    isUnsaved.current = true;
+    showToast(`${strings.profileNotSaved} ${describeError(error)}`);
+  });
   const save = (): void => {
     if (!isUnsaved.current || typed === undefined) return;
     isUnsaved.current = false;
-    client.me.update({ [name]: typed.trim() }).then(
-      () => showToast(strings.saved),
-      (error: unknown) => {
-        isUnsaved.current = true;
-        showToast(`${strings.profileNotSaved} ${describeError(error)}`);
-      },
-    );
+    const change = { [name]: typed.trim() };
+    run(() => client.me.update(change).then(() => showToast(strings.saved)), change);
   };
   const onUnmount = useEffectEvent(save);
   useEffect(() => () => onUnmount(), []);
