@@ -50,6 +50,11 @@ import { useIsBoxed, useIsTouch } from './use-is-touch.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
 import { useSelectionChange } from './use-selection-change.ts';
 import { describeLimitOrReason } from '../text/limit-text.ts';
+import { CommandList } from './command-list.tsx';
+import { FormatToolbar } from './format-toolbar.tsx';
+import { MentionList } from './mention-list.tsx';
+import { StagedList } from '../media/staged-list.tsx';
+import { StagedPreviewNote } from './staged-preview-note.tsx';
 
 interface ComposerProps {
   readonly conversation: Conversation;
@@ -69,14 +74,7 @@ const NEARLY_FULL = 7_500;
 /** The maximum number of files that the server allows in a message. */
 const FILES_MAX = 10;
 
-const CommandList = lazyScreen(async () => (await import('./command-list.tsx')).CommandList);
 const CommandPrompt = lazyScreen(async () => (await import('./command-prompt.tsx')).CommandPrompt);
-const FormatToolbar = lazyScreen(async () => (await import('./format-toolbar.tsx')).FormatToolbar);
-const MentionList = lazyScreen(async () => (await import('./mention-list.tsx')).MentionList);
-const StagedList = lazyScreen(async () => (await import('../media/staged-list.tsx')).StagedList);
-const StagedPreviewNote = lazyScreen(
-  async () => (await import('./staged-preview-note.tsx')).StagedPreviewNote,
-);
 const useAssistant = lazyModule(() => import('../assistant/assistant-bar.tsx'));
 const useNotices = lazyModule(() => import('./composer-notices.tsx'));
 

@@ -15,6 +15,7 @@ import { useSuggestions } from './use-suggestions.ts';
 import { useUserGroups } from './user-groups.ts';
 import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
 import { useRestrictions } from '../channels/use-restrictions.ts';
+import { suggest } from './suggestions.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
 const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*)$`, 'u');
@@ -89,16 +90,16 @@ export function useMentions(
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
   const isSuggesting = begun !== undefined;
-  const suggestions = useSuggestions(conversation, begun);
+  useSuggestions(conversation, begun);
   useEffect(() => {
     // The server cannot resolve the names in an encrypted message, so the profiles must be here before it is sent.
     if (encrypted) for (const { userId } of items) client.people.get(userId);
   }, [client, encrypted, items]);
   const userGroups = useUserGroups(kind === 'group', isSuggesting);
   const canMentionAll = useCanMentionAll(conversation, isSuggesting);
-  const options = (
-    isSuggesting && suggestions ? suggestions.suggest(client, conversation, begun, userGroups) : []
-  ).filter((option) => canMentionAll || typeof option !== 'string');
+  const options = (isSuggesting ? suggest(client, conversation, begun, userGroups) : []).filter(
+    (option) => canMentionAll || typeof option !== 'string',
+  );
   const isOutsider = ({ userId }: User): boolean =>
     (complete || kind === 'direct') && !getMemberIds(client, conversation).includes(userId);
   const update = (): void => {

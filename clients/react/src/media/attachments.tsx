@@ -2,10 +2,8 @@
 import type { Attachment, MessageRow, SendState } from '@parley/sdk';
 import {
   type CSSProperties,
-  lazy,
   type ReactNode,
   type RefObject,
-  Suspense,
   useEffect,
   useRef,
   useState,
@@ -21,6 +19,8 @@ import { saveBlob } from './save.ts';
 import { useHost } from '../ui/host.ts';
 import { useAction } from '../ui/use-action.ts';
 import { formatSize } from '../text/file-size.ts';
+import { AudioPlayer } from './audio-player.tsx';
+import { VideoPlayer } from './video-player.tsx';
 
 interface AttachmentsProps {
   readonly row: MessageRow;
@@ -41,10 +41,6 @@ const SIDE_MIN = 96;
 /** An image is loaded when it comes within this distance of the viewport. */
 const NEAR = '600px';
 
-const AudioPlayer = lazy(async () => ({
-  default: (await import('./audio-player.tsx')).AudioPlayer,
-}));
-const VideoPlayer = lazyScreen(async () => (await import('./video-player.tsx')).VideoPlayer);
 const Viewer = lazyScreen(async () => (await import('./viewer.tsx')).Viewer);
 const FilePreview = lazyScreen(async () => (await import('./file-preview.tsx')).FilePreview);
 
@@ -88,9 +84,7 @@ function AttachmentItem(given: ItemProps): ReactNode {
         <>
           {/* Only a recording has a waveform. */}
           {!props.file.waveform && <FileAttachment {...props} />}
-          <Suspense fallback={<div className="sound" />}>
-            <AudioPlayer {...props} />
-          </Suspense>
+          <AudioPlayer {...props} />
         </>
       );
     case 'file':

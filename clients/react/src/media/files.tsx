@@ -7,6 +7,7 @@ import { strings } from '../i18n/strings.ts';
 import { describeFileError } from './file-error.ts';
 import { getFileKind } from './file-kind.ts';
 import { loadWithReconnects } from './load-with-reconnects.ts';
+import { loadPhoto } from './photo-cache.ts';
 
 export function useFiles(): MediaFiles {
   const files = clientFiles(useClient());
@@ -113,6 +114,5 @@ async function loadFile(files: MediaFiles, location: FileLocation): Promise<Blob
   const download = (): Promise<Blob> =>
     files.open(attachment, { conversationId: sequence === 0 ? '' : conversationId, sequence });
   if (sequence === 0 || getFileKind(attachment) !== 'picture') return download();
-  const cache = await import('./photo-cache.ts').catch(() => undefined);
-  return cache === undefined ? download() : cache.loadPhoto(attachment, download);
+  return loadPhoto(attachment, download);
 }

@@ -18,24 +18,13 @@ import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
+import { SignInAlternatives } from './sign-in-alternatives.tsx';
 
-/**
- * These are loaded lazily, because not every user needs them and they should not delay the form. Placeholders reserve
- * their space, so that the form does not move during a click.
- */
+/** Only servers with SSO need this code. A placeholder reserves its space, so that the form does not move during a click. */
 const ProviderButton = lazy(async () => {
   const { ProviderButton: button } = await import('./provider-button.tsx');
   return { default: button };
 });
-const SignInAlternatives = lazy(async () => {
-  const { SignInAlternatives: ways } = await import('./sign-in-alternatives.tsx');
-  return { default: ways };
-});
-const ALTERNATIVES_PLACEHOLDER = (
-  <p className="gate-other">
-    <span className="link-button" />
-  </p>
-);
 
 export interface SignInProps {
   readonly auth: Auth;
@@ -174,11 +163,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
               {formError.text}
             </p>
           )}
-          {!isNew && (
-            <Suspense fallback={ALTERNATIVES_PLACEHOLDER}>
-              <SignInAlternatives {...props} onError={setFormError} />
-            </Suspense>
-          )}
+          {!isNew && <SignInAlternatives {...props} onError={setFormError} />}
           <button className="button primary" type="submit" aria-disabled={isBusy}>
             {isAwaited ? strings.setPassword : isNew ? strings.createAccount : strings.signIn}
           </button>

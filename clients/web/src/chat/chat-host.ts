@@ -5,6 +5,7 @@ import type { Host } from '@parley/react/internal/ui/host.ts';
 import { PAGE_HOST } from './page-host.ts';
 import { getMessageLink, openConversation, openThreadPanel, watchLinks } from './route.ts';
 import { ForwardSheet, PdfPages } from './web-screens.tsx';
+import { downscaleInWorker } from '../media/picture-worker-client.ts';
 
 export const CHAT_HOST: Host = {
   ...PAGE_HOST,
@@ -18,5 +19,4 @@ export const CHAT_HOST: Host = {
   PdfPages,
 };
 
-downscaler.run = async (file) =>
-  (await import('../media/picture-worker-client.ts')).downscaleInWorker(file);
+downscaler.run = downscaleInWorker;

@@ -3,6 +3,7 @@ import { useClient, useConversations } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useLayoutEffect, useState } from 'react';
 import { preferences, tabPreferences } from '@parley/react/internal/ui/preferences.ts';
 import { openConversation, useRoute } from './route.ts';
+import { findDefaultChannels } from '../channels/default-channels.ts';
 
 export const LAST_CONVERSATION_KEY = 'parley.last-conversation';
 /** Stored for the tab, so that a reload stays in the list. */
@@ -37,11 +38,8 @@ function OpenFirst(): null {
     if (id !== undefined && isAtStart()) openConversation(id);
   }, [id]);
   useEffect(() => {
-    if (!needsDefault) return;
     // After a failure, the user stays in the list.
-    import('../channels/default-channels.ts')
-      .then(({ findDefaultChannels }) => findDefaultChannels(client))
-      .then(setIds, () => undefined);
+    if (needsDefault) findDefaultChannels(client).then(setIds, () => undefined);
   }, [client, needsDefault]);
   return null;
 }
