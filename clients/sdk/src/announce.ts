@@ -16,11 +16,12 @@ import type { Emitter } from './emitter.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
 import { isCountable } from './log/message-merge.ts';
 import type { History } from './sync/history.ts';
+import type { MethodCall } from './connection/server-calls.ts';
 
 export interface Announcer {
   readonly history: History;
   me(): UserId;
-  call<T>(method: string, request: object): Promise<T>;
+  call<T>(...call: MethodCall): Promise<T>;
   getLog(id: ConversationId): ConversationLog | undefined;
   conversation(id: ConversationId): LiveConversation;
 }

@@ -4,6 +4,7 @@ import { getEngine } from '../client.ts';
 import { isInNamedApplication } from '../protocol/ids.ts';
 import { Cell, type Store } from '../store.ts';
 import { watchHints } from '../workspace/hints.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 export type Permission =
   | 'start_dms'
@@ -74,7 +75,7 @@ function trackPermissions(client: Client): Store<Permissions> {
     // A hint can also mean that a policy has begun to apply since the client connected.
     const isNeeded = hasHint || client.features.get()?.has('permissions');
     try {
-      const loaded = isNeeded ? await client.call<Policy>('Users.GetPermissions', {}) : {};
+      const loaded = isNeeded ? await callServer<Policy>(client, 'Users.GetPermissions', {}) : {};
       if (request !== latest || JSON.stringify(loaded) === JSON.stringify(policy)) return;
       policy = loaded;
       store.set(toPermissions(policy));

@@ -7,6 +7,7 @@ import { watchHints } from '../workspace/hints.ts';
 import type { Call, Calls, CallState } from './call-interface.ts';
 import { CallSession } from './call-session.ts';
 import { coalesce } from './coalesce.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 /** Listed calls are polled, because the server sends no hint when ringing times out or the caller vanishes. */
 const RINGING_POLL_MS = 3_000;
@@ -24,7 +25,7 @@ export function openCalls(client: Client): Calls {
     running.get().some((call) => call.callId === callId && call.ring === 'ringing');
   const listCalls = async (): Promise<readonly CallState[]> => {
     try {
-      const { calls = [] } = await client.call<{ calls?: CallState[] }>('Calls.List', {});
+      const { calls = [] } = await callServer<{ calls?: CallState[] }>(client, 'Calls.List', {});
       failures = 0;
       return calls;
     } catch (error) {
@@ -61,7 +62,7 @@ export function openCalls(client: Client): Calls {
       return session;
     },
     async decline({ conversationId, callId }) {
-      await client.call('Calls.Leave', { conversationId, callId });
+      await callServer(client, 'Calls.Leave', { conversationId, callId });
       refresh();
     },
     close() {

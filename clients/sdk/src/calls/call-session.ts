@@ -22,6 +22,8 @@ import { coalesce } from './coalesce.ts';
 import { LocalMedia } from './local-media.ts';
 import { PeerMesh } from './peer-mesh.ts';
 import { SignalCodec } from './signal-codec.ts';
+import { callServer } from '../connection/server-calls.ts';
+import type { MethodRequests } from '../protocol/methods.ts';
 
 const TICK_MS = 1_250;
 const TICKS_PER_HEARTBEAT = 4;
@@ -222,10 +224,13 @@ export class CallSession implements Call {
     return this.#client.conversation(this.conversationId).send(content, { keepDraft: true });
   }
 
-  #request<T = CallAccess>(method: string, fields: object = {}): Promise<T> {
+  #request<T = CallAccess>(
+    method: `Calls.${'Join' | 'Heartbeat' | 'Leave'}`,
+    fields: MethodRequests['Calls.Join'] = {},
+  ): Promise<T> {
     const { conversationId } = this;
     const { participantId } = this.#own;
-    return this.#client.call(method, {
+    return callServer(this.#client, method, {
       conversationId,
       participantId,
       callId: this.#call?.callId ?? '',

@@ -5,6 +5,7 @@ import type { LocalMedia } from './local-media.ts';
 import { PeerLink } from './peer-link.ts';
 import type { SignalCodec } from './signal-codec.ts';
 import { isSignal } from './signal.ts';
+import type { ServerCalls } from '../connection/server-calls.ts';
 
 interface MeshOptions {
   readonly engine: Engine;
@@ -64,7 +65,7 @@ export class PeerMesh {
         getConfiguration: () => this.#configuration,
         send: async (signal) => {
           const payload = await codec.encode({ callId, from: own, to: peer }, signal);
-          await engine.callWhenReady('Calls.Signal', { ...request, payload });
+          await (engine as ServerCalls).callWhenReady('Calls.Signal', { ...request, payload });
         },
       });
       this.#links.set(recipientId, link);

@@ -13,6 +13,11 @@ export interface ServerCalls {
   callWhenReady<T>(...call: MethodCall): Promise<T>;
 }
 
+/** Like `callMethod`, for a response that the SDK describes more precisely than the schema does. */
+export function callServer<T>(client: Pick<ServerCalls, 'call'>, ...call: MethodCall): Promise<T> {
+  return client.call(...call);
+}
+
 /** Like `client.call`, but the method, request and response get their types from the API's schema. */
 export function callMethod<M extends keyof MethodRequests>(
   client: { call<T>(method: string, request: object): Promise<T> },

@@ -103,7 +103,7 @@ export class AccountKeys {
   constructor(options: AccountKeysOptions) {
     this.#options = options;
     const { client, groups, packagesMax } = options;
-    const call = <T>(method: string, request: unknown): Promise<T> => client.call(method, request);
+    const call: typeof client.call = (...args) => client.call(...args);
     this.#vault = new Vault(call);
     this.#packages = new OwnPackages({
       call,
@@ -363,7 +363,7 @@ export class AccountKeys {
     // The server's list may be incomplete, so the account's own records count too.
     await encrypted.share();
     if (state.get().hasRecovery || encrypted.recent.length > 0) return true;
-    return (await listEncrypted((method, request) => client.call(method, request))).length > 0;
+    return (await listEncrypted((...args) => client.call(...args))).length > 0;
   }
 
   /** Whether another device was linked with these keys. */

@@ -22,6 +22,7 @@ import type {
   EncryptedConversations,
 } from '../encrypted/encryption-interface.ts';
 import type { Store } from '../store.ts';
+import type { MethodCall } from '../connection/server-calls.ts';
 
 export type EncryptionPhase =
   /** The state is not known yet, or the client has never connected. */
@@ -179,7 +180,7 @@ export interface E2eeClient {
   /** True if writes reach only memory, so that new keys would be lost when the client stops. */
   hasStorageFailed?(): boolean;
   /** Waits for a connection if the client is disconnected. */
-  call<T>(method: string, request: unknown): Promise<T>;
+  call<T>(...call: MethodCall): Promise<T>;
   /**
    * Returns the local copy of the conversation, including the latest rows. Returns undefined if the conversation does
    * not have any messages yet.

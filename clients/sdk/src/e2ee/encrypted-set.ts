@@ -44,7 +44,7 @@ export class EncryptedSet {
 
   constructor(dependencies: EncryptedSetDependencies) {
     this.#dependencies = dependencies;
-    this.#vault = new Vault((method, request) => dependencies.client().call(method, request));
+    this.#vault = new Vault((...args) => dependencies.client().call(...args));
   }
 
   /** The most recently added IDs, limited to as many as fit in a vault entry. */

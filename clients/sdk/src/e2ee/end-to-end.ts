@@ -556,7 +556,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     return opened;
   }
 
-  readonly #call: Call = (method, request) => this.#getClient().call(method, request);
+  readonly #call: Call = (...args) => this.#getClient().call(...args);
 
   #getClient(): E2eeClient {
     if (this.#client === undefined)

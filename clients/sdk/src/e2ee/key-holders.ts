@@ -14,7 +14,7 @@ export async function listKeyHolders(
   client: E2eeClient,
   account: AccountKeys,
 ): Promise<readonly DeviceId[]> {
-  const vault = new Vault((method, request) => client.call(method, request));
+  const vault = new Vault((...args) => client.call(...args));
   const [devices, keys] = await Promise.all([vault.list('device/'), vault.list('keys/')]);
   const linked = devices.filter(({ sealed }) => sealed.length !== WAITING_ENTRY_BYTES);
   const ids = [...linked, ...keys].map(({ name }) => name.slice(name.indexOf('/') + 1));

@@ -42,7 +42,7 @@ export async function listWaitingDevices(
   typed: string | undefined,
 ): Promise<string[]> {
   const code = typed === undefined ? undefined : parseCode(typed);
-  const vault = new Vault((method, request) => client.call(method, request));
+  const vault = new Vault((...args) => client.call(...args));
   const waiting: string[] = [];
   for (const { name, sealed } of await vault.list(DEVICE_PREFIX)) {
     const device = { userId: client.me(), deviceId: name.slice(DEVICE_PREFIX.length) };
@@ -77,5 +77,5 @@ export async function areKeysAbandoned(
   // Also check the account's own records, because the server's list may be incomplete.
   await encrypted.share();
   if (encrypted.recent.length > 0) return false;
-  return (await listEncrypted((method, request) => client.call(method, request))).length === 0;
+  return (await listEncrypted((...args) => client.call(...args))).length === 0;
 }

@@ -7,6 +7,7 @@
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { Bytes } from './suite.ts';
+import type { MethodCall } from '../connection/server-calls.ts';
 
 export interface VaultKey {
   readonly number: number;
@@ -20,7 +21,7 @@ export interface VaultEntry {
   readonly sealed: Bytes;
 }
 
-export type Call = <T>(method: string, request: unknown) => Promise<T>;
+export type Call = <T>(...call: MethodCall) => Promise<T>;
 
 const VERSION = 1;
 const NONCE_BYTES = 12;

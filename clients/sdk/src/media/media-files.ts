@@ -10,6 +10,7 @@ import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './med
 import { type PutPart, putPart } from './put-part.ts';
 import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './file-cipher.ts';
 import { Uploads } from './uploads.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -131,7 +132,9 @@ class LiveFiles implements MediaFiles {
   }
 
   async card(url: string): Promise<LinkCard | undefined> {
-    const request = this.#requireServer().call<{ card?: LinkCard }>('Media.MakeLinkCard', { url });
+    const request = callServer<{ card?: LinkCard }>(this.#requireServer(), 'Media.MakeLinkCard', {
+      url,
+    });
     return (await request).card;
   }
 
@@ -156,7 +159,11 @@ class LiveFiles implements MediaFiles {
     const server = this.#requireServer();
     for (let tries = 1; ; tries++)
       try {
-        return await server.call<MediaUrls>('Media.Get', { mediaId, conversationId, sequence });
+        return await callServer<MediaUrls>(server, 'Media.Get', {
+          mediaId,
+          conversationId,
+          sequence,
+        });
       } catch (error) {
         if (getReason(error) !== 'MEDIA_NOT_READY' || tries === SCAN_TRIES_MAX) throw error;
         await new Promise<void>(

@@ -21,6 +21,7 @@ import {
   ENCRYPTED_CHUNK_BYTES,
   getEncryptedSize,
 } from './file-cipher.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -213,8 +214,8 @@ export class Uploads implements MediaTransfers {
       const parts = [{ number, sha256: toBase64(hash) }];
       const opened: UploadSession =
         media === undefined
-          ? await server.call('Media.Create', { ...about, parts })
-          : await server.call('Media.OpenParts', { mediaId: media.mediaId, parts });
+          ? await callServer(server, 'Media.Create', { ...about, parts })
+          : await callServer(server, 'Media.OpenParts', { mediaId: media.mediaId, parts });
       media = opened.media;
       const [link] = opened.parts ?? [];
       const start = (number - 1) * PART_BYTES;
@@ -225,7 +226,7 @@ export class Uploads implements MediaTransfers {
     }
     const mediaId = media?.mediaId ?? '';
     const digest = toBase64(await hashBytes(concatBytes(hashes)));
-    const { state } = await server.call<UploadSession['media']>('Media.Complete', {
+    const { state } = await callServer<UploadSession['media']>(server, 'Media.Complete', {
       mediaId,
       sha256: digest,
     });

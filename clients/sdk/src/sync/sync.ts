@@ -28,6 +28,7 @@ import {
   type SyncOutcome,
   type SyncPorts,
 } from './sync-machine.ts';
+import type { MethodCall } from '../connection/server-calls.ts';
 
 /** The maximum number of events per transaction. */
 const BATCH_MAX = 64;
@@ -50,7 +51,7 @@ const LATE_MS = 5_000;
 
 export interface SyncHooks {
   readonly client: {
-    call<T>(method: string, request: unknown): Promise<T>;
+    call<T>(...call: MethodCall): Promise<T>;
     isReady(): boolean;
     readonly sealed: Pick<EncryptedConversations, 'open'> | undefined;
   };

@@ -9,6 +9,7 @@ import type { ConversationId, Message, Sequence, UserId } from '../protocol/cont
 import { findMention, type MentionKind } from '../protocol/notification-rules.ts';
 import { isShallowEqual } from '../store.ts';
 import { getVisibility, type Visibility } from './visibility.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 export interface ActivityItem {
   readonly kind: MentionKind | 'reply' | 'reaction';
@@ -156,7 +157,8 @@ export class ActivityLoader {
   async #loadAll(): Promise<void> {
     this.#hasStarted = true;
     const recent = this.#options.listRecent().map((id) => this.#getInfo(id));
-    const { items = [] } = await this.#options.client.call<ActivityPage>(
+    const { items = [] } = await callServer<ActivityPage>(
+      this.#options.client,
       'Notifications.ListActivity',
       {},
     );
@@ -186,7 +188,8 @@ export class ActivityLoader {
     );
     if (onServer && (ordinary.length < head - after || (!encrypted && found.length > 0))) {
       const request = { conversationId, ifChangedAfter: after };
-      const { items = [], unchanged } = await client.call<ActivityPage>(
+      const { items = [], unchanged } = await callServer<ActivityPage>(
+        client,
         'Notifications.ListActivity',
         request,
       );

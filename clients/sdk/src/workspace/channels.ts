@@ -5,6 +5,7 @@ import type { Conversation } from '../conversation-interface.ts';
 import { platformHost } from '../host.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
 import { newUuid } from '../protocol/uuid.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 /** A channel as it appears in the directory. */
 export interface Channel {
@@ -55,7 +56,10 @@ export async function listChannels(
     (client.conversation(typedIn).info.get().encrypted ||
       (await getEngine(client).sealed?.isEncrypted(typedIn)));
   const sent = isSecret ? { ...request, query: '' } : request;
-  return { channels: [], ...(await client.call<Partial<ChannelPage>>('Channels.List', sent)) };
+  return {
+    channels: [],
+    ...(await callServer<Partial<ChannelPage>>(client, 'Channels.List', sent)),
+  };
 }
 
 /** Reads the newest messages, or the messages around a sequence number, without joining. */
@@ -64,7 +68,7 @@ export async function previewChannel(
   conversationId: ConversationId,
   around: Sequence = 0,
 ): Promise<ChannelPreview> {
-  const preview = await client.call<Pick<ChannelPreview, 'channel'>>('Channels.Preview', {
+  const preview = await callServer<Pick<ChannelPreview, 'channel'>>(client, 'Channels.Preview', {
     conversationId,
     around,
   });
@@ -75,7 +79,7 @@ export async function joinChannel(
   client: Client,
   conversationId: ConversationId,
 ): Promise<Conversation> {
-  await client.call('Channels.Join', { conversationId });
+  await callServer(client, 'Channels.Join', { conversationId });
   return client.conversation(conversationId);
 }
 
@@ -89,7 +93,8 @@ export async function createChannel(
   },
 ): Promise<Conversation> {
   const { isDefault, announcementOnly, isPrivate, ...fields } = options;
-  const { conversationId } = await client.call<Pick<Channel, 'conversationId'>>(
+  const { conversationId } = await callServer<Pick<Channel, 'conversationId'>>(
+    client,
     'Conversations.Create',
     {
       ...fields,
@@ -108,7 +113,7 @@ export async function setDefaultChannel(
   conversationId: ConversationId,
   isDefault: boolean,
 ): Promise<void> {
-  await client.call('Channels.SetDefault', { conversationId, isDefault });
+  await callServer(client, 'Channels.SetDefault', { conversationId, isDefault });
 }
 
 /** Reloads `client.me` in the background. The server does not notify clients when a user gains or loses the admin role. */

@@ -8,6 +8,7 @@ import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 /** Pass `root` or `lastReply` to `conversation.quote` to get its text, also in an encrypted conversation. */
 export interface FollowedThread {
@@ -149,7 +150,9 @@ class FollowedList implements FollowedThreads {
     const threads = new Map<string, FollowedThread>();
     let page: ListResponse = {};
     for (let i = 0; i === 0 || (i < this.#pageCount && page.nextPageToken); i++) {
-      page = await this.#client.call('Threads.List', { pageToken: page.nextPageToken ?? '' });
+      page = await callServer(this.#client, 'Threads.List', {
+        pageToken: page.nextPageToken ?? '',
+      });
       for (const {
         conversationId,
         root: { sequence: root, thread = {} },

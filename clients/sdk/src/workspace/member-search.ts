@@ -3,6 +3,7 @@ import type { Client } from '../client-interface.ts';
 import { applyMatches, fetchMatches, listLookups } from '../outbox/member-lookups.ts';
 import type { ConversationId, Role, Text, User } from '../protocol/contract.ts';
 import { isPermanentError } from '../protocol/errors.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 export interface MemberQuery {
   readonly conversationId: ConversationId;
@@ -21,7 +22,7 @@ export interface MemberPage {
 }
 
 export async function searchMembers(client: Client, query: MemberQuery): Promise<MemberPage> {
-  const page = await client.call<Partial<MemberPage>>('Conversations.SearchMembers', query);
+  const page = await callServer<Partial<MemberPage>>(client, 'Conversations.SearchMembers', query);
   return { members: [], ...page };
 }
 

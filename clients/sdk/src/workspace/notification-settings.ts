@@ -6,6 +6,7 @@ import type { QuietDay } from '../protocol/quiet-time.ts';
 import { Cell, type Store } from '../store.ts';
 import type { HostPort } from '../host.ts';
 import { watchHints } from './hints.ts';
+import { callServer, type MethodCall } from '../connection/server-calls.ts';
 
 export interface NotificationSettings {
   /** The default for conversations. `mentions` includes direct messages. */
@@ -106,11 +107,11 @@ export class SyncedSettings
   }
 
   /** Calls run in order, so that an older response never replaces a newer one. */
-  #call(method: string, request: object): Promise<void> {
+  #call(...call: MethodCall): Promise<void> {
     const done = this.#queue.then(async () => {
       this.#confirmed = {
         ...DEFAULT_SETTINGS,
-        ...(await this.#client.call<object>(method, request)),
+        ...(await callServer<object>(this.#client, ...call)),
       };
       this.#publish();
     });

@@ -5,6 +5,7 @@ import type { Content } from '../message-interface.ts';
 import type { ConversationId, Sequence, TextMessage } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
+import { callServer, type MethodCall } from '../connection/server-calls.ts';
 
 export interface ScheduledItem {
   readonly itemId: string;
@@ -58,14 +59,15 @@ export async function updateScheduled(
 
 /** Rejects with VERSION_CONFLICT if the item is being sent or was sent. */
 export async function cancelScheduled(client: Client, { itemId }: ScheduledItem): Promise<void> {
-  await client.call('Schedule.Cancel', { itemId });
+  await callServer(client, 'Schedule.Cancel', { itemId });
 }
 
 /** Returns the unsent items, earliest first. Use `watchHints` with the topic `schedule` to follow changes. */
 export async function listScheduled(client: Client): Promise<ScheduledItem[]> {
   const items: ScheduledItem[] = [];
   for (;;) {
-    const page = await client.call<{ items?: ScheduledItem[]; hasMore?: boolean }>(
+    const page = await callServer<{ items?: ScheduledItem[]; hasMore?: boolean }>(
+      client,
       'Schedule.List',
       { afterItemId: items.at(-1)?.itemId ?? '' },
     );
@@ -91,14 +93,10 @@ export function parseReminder({
 }
 
 /** Retries while the server scans or processes an attached file. */
-async function callAfterScan(
-  client: Client,
-  method: string,
-  request: object,
-): Promise<ScheduledItem> {
+async function callAfterScan(client: Client, ...call: MethodCall): Promise<ScheduledItem> {
   for (let tries = 1; ; tries++)
     try {
-      return await client.call(method, request);
+      return await callServer(client, ...call);
     } catch (error) {
       if (getReason(error) !== 'MEDIA_NOT_READY' || tries === SCAN_TRIES_MAX) throw error;
       await new Promise<void>(

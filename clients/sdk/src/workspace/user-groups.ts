@@ -1,6 +1,7 @@
 /** User groups, such as `@oncall`. To mention one, add a `mention_group` entity with its `userGroupId`. */
 import type { Client } from '../client-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 export interface UserGroup {
   readonly userGroupId: string;
@@ -22,6 +23,6 @@ export async function listUserGroups(
   userGroupIds: readonly string[] = [],
 ): Promise<readonly UserGroup[]> {
   const request = { userGroupIds };
-  const answer = await client.call<{ userGroups?: UserGroup[] }>('UserGroups.List', request);
+  const answer = await callServer<{ userGroups?: UserGroup[] }>(client, 'UserGroups.List', request);
   return answer.userGroups ?? [];
 }

@@ -2,6 +2,7 @@
 import type { Engine } from '../engine.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
+import { callServer } from '../connection/server-calls.ts';
 
 export interface UserRecord {
   readonly kind: string;
@@ -143,7 +144,7 @@ export class UserRecords {
   }
 
   async put(request: UserRecord & { readonly ifRevision?: number }): Promise<UserRecord> {
-    const record = await this.#engine.call<UserRecord>('UserData.Put', request);
+    const record = await callServer<UserRecord>(this.#engine, 'UserData.Put', request);
     this.#confirmed.write([[getId(record), record]]);
     return record;
   }
@@ -152,7 +153,7 @@ export class UserRecords {
     const records: UserRecord[] = [];
     for (let pages = 0; pages < PAGES_MAX; pages++) {
       const request = { since: records.at(-1)?.revision ?? since };
-      const page = await this.#engine.call<RecordPage>('UserData.List', request);
+      const page = await callServer<RecordPage>(this.#engine, 'UserData.List', request);
       records.push(...(page.records ?? []));
       if (page.hasMore !== true) return { ...page, records };
     }
