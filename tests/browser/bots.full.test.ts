@@ -77,7 +77,7 @@ describe('bots in a browser', () => {
     await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
     assert.equal(String((await receiveNext())['content']).trim(), '/flip');
     await getComposer(page).fill('/bet heads');
-    await getComposer(page).press('Enter');
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
     const { content, event } = await receiveNext();
     assert.deepEqual([content, (event as Json)['kind']], ['/bet heads', 'command']);
     await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');

@@ -43,9 +43,13 @@ export function openBrowser(): Promise<Browser> {
   );
 }
 
+export const benchmarkBrowsers = new WeakSet<Browser>();
+
 /** Keeps Chromium's usual processes, so that timings match what a user sees. */
-export function openBenchmarkBrowser(): Promise<Browser> {
-  return launch([], []);
+export async function openBenchmarkBrowser(): Promise<Browser> {
+  const browser = await launch([], []);
+  benchmarkBrowsers.add(browser);
+  return browser;
 }
 
 async function launch(disabled: readonly string[], flags: readonly string[]): Promise<Browser> {

@@ -11,6 +11,7 @@ import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { chooseFiles, sendStaged } from './test-files.ts';
 import { getComposer, openDirect, PASSWORD, pageErrors } from './user-actions.ts';
 import { createGroup } from './walkthrough-steps.ts';
+import { repeatedActions } from './double-clicks.ts';
 
 /** Runs in the page. Holds the requests that contain `text` until `release`, which returns their number. */
 function holdRequests(text: string) {
@@ -165,15 +166,17 @@ describe('the controls of the web client', () => {
     await button('Confirm').waitFor();
   });
 
-  it('start a different 2FA action while one is in flight', async () => {
-    await openSettings('Two-factor authentication');
-    await page.getByLabel('Current password').fill('not the password');
-    const link = await page.evaluateHandle(holdRequests, '/v1/');
-    await button('Add an authenticator app').click();
-    await button('Add a passkey').click();
-    await waitFor(() => link.evaluate(({ held }) => held.length === 2), 'both requests');
-    await link.evaluate(({ release }) => release());
-    await page.getByRole('dialog').getByRole('alert').waitFor();
+  it('are double-clicked by the test driver, which notices a button without a guard', async () => {
+    await page.evaluate(() => {
+      const unguarded = document.body.appendChild(document.createElement('button'));
+      unguarded.textContent = 'Unguarded';
+      unguarded.style.cssText = 'position: fixed; inset: 0';
+      unguarded.onclick = () =>
+        fetch('/v1/unguarded', { method: 'POST', body: crypto.randomUUID() });
+    });
+    await button('Unguarded').click();
+    await waitFor(() => repeatedActions.delete('Unguarded: /v1/unguarded'), 'the report');
+    await button('Unguarded').evaluate((node) => node.remove());
   });
 
   it('change the password once, also after an error', async () => {

@@ -4,23 +4,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createChannel } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { call, logIn, signUpClient, type SignedUpClient } from './api.ts';
 import { BrowserFixture } from './browser-fixture.ts';
-import {
-  findClipped,
-  findUntranslated,
-  installPseudoLocale,
-  pseudolocalize,
-} from './pseudo-locale.ts';
-import { pageErrors, PASSWORD } from './user-actions.ts';
+import { recordConnections } from './call-actions.ts';
+import { findClipped } from './clipped-text.ts';
+import { PseudoLocale } from './pseudo-locale.ts';
+import { chooseFiles, createPhoto, createVideo, sendStaged, waitForImages } from './test-files.ts';
+import { openDirect, pageErrors, PASSWORD, send, uniqueUsername } from './user-actions.ts';
 
 const SCREENSHOTS = process.env['SCREENSHOTS'];
 const PHONE = { width: 390, height: 800 };
 const DESKTOP = { width: 1100, height: 800 };
-/** The product's name, the time zone and the usernames. All other content has no ASCII letters. */
-const NAMES = /Parley|UTC|\b(?:layla|yuki)\.[\d.]+/g;
 
 describe('languages', () => {
   const fixture = new BrowserFixture();
@@ -80,36 +77,121 @@ describe('languages', () => {
           { layout },
           (await logIn(url, layla.username)).token,
         );
-        const isPseudo = language === 'pseudo';
-        // Greek falls back to English, and its dates have no ASCII letters.
-        const { context } = await fixture.newDevice({
-          locale: isPseudo ? 'el' : language,
-          viewport: DESKTOP,
-        });
-        if (isPseudo) await installPseudoLocale(context);
-        const page = await context.newPage();
-        const problems = new Set<string>();
-        // Resizing closes a menu.
-        for await (const screen of visitScreens(page, readLabels(language), layout))
-          for (const size of screen.endsWith('menu') ? [DESKTOP] : [PHONE, DESKTOP]) {
-            await page.setViewportSize(size);
-            await page.evaluate(() => new Promise(requestAnimationFrame));
-            if (SCREENSHOTS !== undefined)
-              await page.screenshot({
-                path: `${SCREENSHOTS}/${language}-${layout}-${size.width}-${screen}.png`,
-              });
-            for (const text of await findClipped(page))
-              problems.add(`clipped at ${size.width}: ${text}`);
-            for (const text of isPseudo ? await findUntranslated(page) : [])
-              if (
-                /[a-z]{2}/i.test(text.replace(NAMES, '')) &&
-                !/^(English|Deutsch|Español)/.test(text)
-              )
-                problems.add(`untranslated: ${text}`);
-          }
-        assert.equal(await page.getAttribute('html', 'dir'), language === 'ar' ? 'rtl' : 'ltr');
-        assert.deepEqual([...problems], []);
+        await checkScreens(language, layout, (page, labels) => visitScreens(page, labels, layout));
       });
+
+  for (const language of ['ar', 'pseudo'])
+    it(`shows media, calls and encryption in ${language} without clipped or untranslated text`, () =>
+      checkScreens(language, 'features', visitFeatures));
+
+  it('reports hard-coded text, and a label that only fits in English', async () => {
+    const { context } = await fixture.newDevice();
+    const pseudoLocale = new PseudoLocale();
+    await pseudoLocale.install(context);
+    const page = await context.newPage();
+    await page.goto('/');
+    await page.getByRole('button', { name: 'Sign in', exact: true }).evaluate((button) => {
+      button.after('Sign in');
+      button.style.cssText = 'padding: 0; width: max-content; white-space: nowrap';
+      button.style.width = `${button.getBoundingClientRect().width}px`;
+    });
+    await pseudoLocale.check('sign-in');
+    assert.match(pseudoLocale.listProblems().join(), /untranslated: Sign in.*clipped: šííĝñ ííñ/);
+  });
+
+  async function checkScreens(
+    language: string,
+    name: string,
+    visit: (page: Page, labels: Record<string, unknown>) => AsyncGenerator<string>,
+  ): Promise<void> {
+    const pseudoLocale = language === 'pseudo' ? new PseudoLocale() : undefined;
+    const { context } = await fixture.newDevice({
+      locale: pseudoLocale ? 'en-GB' : language,
+      viewport: DESKTOP,
+      permissions: ['camera', 'microphone'],
+    });
+    await pseudoLocale?.install(context);
+    await context.addInitScript(recordConnections);
+    const page = await context.newPage();
+    const problems = new Set<string>();
+    // Resizing closes a menu.
+    for await (const screen of visit(page, readLabels(language)))
+      for (const size of screen.endsWith('menu') ? [DESKTOP] : [PHONE, DESKTOP]) {
+        await page.setViewportSize(size);
+        await page.evaluate(() => new Promise(requestAnimationFrame));
+        if (SCREENSHOTS !== undefined && !pseudoLocale)
+          await page.screenshot({
+            path: `${SCREENSHOTS}/${language}-${name}-${size.width}-${screen}.png`,
+          });
+        await pseudoLocale?.check(screen);
+        for (const text of await page.evaluate(findClipped))
+          problems.add(`clipped at ${size.width}: ${text}`);
+      }
+    assert.equal(await page.getAttribute('html', 'dir'), language === 'ar' ? 'rtl' : 'ltr');
+    assert.deepEqual([...problems, ...(pseudoLocale?.listProblems() ?? [])], []);
+  }
+
+  async function* visitFeatures(
+    page: Page,
+    labels: Record<string, unknown>,
+  ): AsyncGenerator<string> {
+    const callLabels = labels['call'] as Record<string, unknown>;
+    const click = (label: unknown): Promise<void> =>
+      page
+        .getByRole('button', { name: String(label), exact: true })
+        .last()
+        .click();
+    const peer = await fixture.createUser('omar', 'عمر الخطيب');
+    const username = uniqueUsername('nour');
+    await createAuth({ url: fixture.server.url }).signUp({
+      username,
+      password: PASSWORD,
+      displayName: 'نور',
+    });
+    await page.goto('/');
+    await page.locator('input').first().fill(username);
+    await page.locator('[type=password]').fill(PASSWORD);
+    await page.locator('[type=submit]').click();
+    await openDirect(peer.page, username);
+    await send(peer.page, 'مرحبًا');
+    await page.locator('[data-conversation]', { hasText: peer.name }).click();
+    const notes = { name: 'خطة.txt', mimeType: 'text/plain', buffer: Buffer.from('الخطة') };
+    await chooseFiles(page, await createPhoto(page, '1.jpg'), await createVideo(page), notes);
+    await page.locator('.composer .send:enabled').waitFor();
+    yield 'staged';
+    await sendStaged(page);
+    await waitForImages(peer.page, 1);
+    await page.locator('.document', { hasText: 'sails.' }).waitFor();
+    yield 'media';
+    await page.locator('.row button.picture').click();
+    await page.locator('dialog[open] img').first().waitFor();
+    yield 'viewer';
+    await page.keyboard.press('Escape');
+    await page.setViewportSize(PHONE);
+    await page.locator('[data-call=video]').click();
+    await click(callLabels['devices']);
+    yield 'call';
+    await click(callLabels['minimize']);
+    yield 'call-bar';
+    await click(callLabels['hangUp']);
+    await peer.page.locator('[data-call=voice]').click();
+    await page.getByRole('button', { name: String(callLabels['decline']) }).waitFor();
+    yield 'incoming-call';
+    await click(callLabels['decline']);
+    await click(labels['details']);
+    await click(labels['turnOnEncryption']);
+    await page.getByText(String(labels['askEncrypt'])).waitFor();
+    yield 'encrypt';
+    await click(labels['turnOn']);
+    await page.locator('.grouped').waitFor();
+    yield 'safety-number';
+    await page.keyboard.press('Escape');
+    await click(labels['settings']);
+    await click(labels['encryption']);
+    await click(labels['makeRecoveryCode']);
+    await page.locator('dialog .grouped span').first().waitFor();
+    yield 'recovery-key';
+  }
 
   async function* visitScreens(
     page: Page,
@@ -180,6 +262,5 @@ function readLabels(language: string): Record<string, unknown> {
     const path = `../../clients/${client}/src/i18n/messages/${language.replace('pseudo', 'en')}.json`;
     Object.assign(labels, JSON.parse(readFileSync(new URL(path, import.meta.url), 'utf8')));
   }
-  if (language === 'pseudo') pseudolocalize(labels);
   return labels;
 }

@@ -123,7 +123,8 @@ describe('files in a browser (R060, R061)', () => {
     await bo.page.locator('.play').click();
     await bo.page.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.1);
     const saving = bo.page.waitForEvent('download');
-    await bo.page.locator('.document').click();
+    await bo.page.locator('.document', { hasText: 'sails.webm' }).waitFor();
+    await bo.page.locator('.document', { hasText: tides.name }).click();
     const saved = await saving;
     assert.equal(saved.suggestedFilename(), 'tides.pdf');
     assert.deepEqual(readFileSync(await saved.path()), tides.buffer);

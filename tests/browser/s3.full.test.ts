@@ -66,7 +66,7 @@ describe('the web client with files in an S3 store (R060, R063)', () => {
     await bo.locator('.play').click();
     await bo.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.1);
     const saving = bo.waitForEvent('download');
-    await bo.locator('.document').click();
+    await bo.locator('.document', { hasNotText: 'sails.' }).click();
     assert.deepEqual(readFileSync(await (await saving).path()), pdf.buffer);
     // If ffmpeg is installed, the video also gets a poster and an MP4 rendition.
     const uploads = (await store.listKeys()).filter((key) => !/^(poster|720p)-/.test(key));

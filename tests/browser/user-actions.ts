@@ -3,6 +3,8 @@ import { type Auth, createAuth, type SessionStore, type StoredSession } from '@p
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FaultyProxy } from '../system/faulty-proxy.ts';
+import { benchmarkBrowsers } from './browser.ts';
+import { doubleClickActions } from './double-clicks.ts';
 
 export const PASSWORD = 'seven long ropes';
 /** Generous, because a busy machine can be slow. */
@@ -58,6 +60,7 @@ export async function openDevice(
     ...options,
   });
   context.setDefaultTimeout(WAIT_MS);
+  if (!benchmarkBrowsers.has(browser)) await doubleClickActions(context);
   if (!lands)
     await context.addInitScript(() => {
       if (origin !== 'null') sessionStorage.setItem('parley.landed', 'yes');

@@ -22,6 +22,7 @@ import {
   post,
   press,
 } from './workspace-actions.ts';
+import { PseudoLocale } from './pseudo-locale.ts';
 
 const DESKTOP = { viewport: { width: 1280, height: 820 } };
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -32,6 +33,7 @@ describe('a working day in a workspace imported from Slack', function () {
   // This file is in no group, so the fixture's server starts empty.
   const fixture = new BrowserFixture();
   const { server } = fixture;
+  const pseudoLocale = new PseudoLocale();
   /** The admin, at her desktop. */
   let ana: Page;
   /** A member, on his phone. */
@@ -40,8 +42,13 @@ describe('a working day in a workspace imported from Slack', function () {
 
   before(async () => {
     await fixture.start();
-    ana = await (await fixture.newDevice(DESKTOP)).context.newPage();
-    ben = await (await fixture.newDevice(PHONE)).context.newPage();
+    const openPage = async (screen: typeof DESKTOP): Promise<Page> => {
+      const { context } = await fixture.newDevice(screen);
+      await pseudoLocale.install(context);
+      return context.newPage();
+    };
+    ana = await openPage(DESKTOP);
+    ben = await openPage(PHONE);
   });
   afterEach(() => assert.deepEqual(pageErrors, []));
   after(() => fixture.stop());
@@ -277,4 +284,7 @@ describe('a working day in a workspace imported from Slack', function () {
     const { output } = await importSlackExport(server, '--source', 'subsidiary');
     assert.match(output, /WARNING.*same name as an existing channel/s);
   });
+
+  it('shows no untranslated or clipped text in a pseudo-locale', () =>
+    assert.deepEqual(pseudoLocale.listProblems(), []));
 });

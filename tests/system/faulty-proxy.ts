@@ -26,6 +26,7 @@ export class FaultyProxy {
   readonly #server: Server;
   readonly #agent = new Agent({ keepAlive: false });
   readonly #sockets = new Set<Socket>();
+  readonly #connections: Socket[] = [];
   #isCut = false;
   #isDeaf = false;
   #hidesHost = false;
@@ -38,6 +39,7 @@ export class FaultyProxy {
   constructor(target: () => string) {
     this.#target = target;
     this.#server = createServer((req, res) => this.#forward(req, res));
+    this.#server.on('connection', (socket) => this.#connections.push(socket));
     this.#server.on('upgrade', (req: IncomingMessage, socket: Socket, head: Buffer) =>
       this.#upgrade(req, socket, head),
     );
@@ -93,6 +95,11 @@ export class FaultyProxy {
   /** Returns the number of requests to a path. */
   countRequests(path: string): number {
     return this.#calls.get(path) ?? 0;
+  }
+
+  /** The TCP payload that the client has sent and received. */
+  get transferredBytes(): number {
+    return this.#connections.reduce((sum, each) => sum + each.bytesRead + each.bytesWritten, 0);
   }
 
   get liveConnections(): number {
