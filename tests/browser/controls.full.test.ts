@@ -113,6 +113,9 @@ describe('the controls of the web client', () => {
   it('suggest a name without its accents, and show the name of an audio file', async () => {
     await getComposer(page).pressSequentially('@nunez');
     await page.getByRole('option', { name: 'Ángel Núñez' }).waitFor();
+    // Safari reports this when Enter confirms an IME candidate.
+    await getComposer(page).dispatchEvent('keydown', { key: 'Enter', keyCode: 229 });
+    assert.equal(await getComposer(page).inputValue(), '@nunez');
     await getComposer(page).clear();
     await chooseFiles(page, {
       name: 'song.wav',

@@ -8,6 +8,7 @@ import { useBack } from '../ui/use-back.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeError, getMetadata } from '../text/reason-text.ts';
 import { type Generation, type Task, useGeneration } from './use-generation.ts';
+import { isImeKey } from '../ui/ime.ts';
 
 interface PanelProps {
   readonly task: Task;
@@ -33,7 +34,7 @@ export function AssistantPanel(props: PanelProps): ReactNode {
       role="group"
       aria-label={text[task]}
       onKeyDown={(e) => {
-        if (e.key !== 'Escape') return;
+        if (e.key !== 'Escape' || isImeKey(e.nativeEvent)) return;
         e.stopPropagation();
         onClose();
       }}

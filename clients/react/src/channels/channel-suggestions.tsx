@@ -16,6 +16,7 @@ import { strings } from '../i18n/strings.ts';
 import { getKnownChannels } from './channel-links.ts';
 import { useLiveRequest } from './live-request.tsx';
 import { completesName } from '../text/typed-name.ts';
+import { isImeKey } from '../ui/ime.ts';
 
 export interface ChannelSuggestionsProps {
   readonly conversation: Conversation;
@@ -50,7 +51,7 @@ export function ChannelSuggestions({
     const [, name] = matches[active] ?? [];
     if (area === null || name === undefined) return undefined;
     const onKeyDown = (e: KeyboardEvent): void => {
-      if (e.isComposing || e.shiftKey || findTypedName(area) !== typed) return;
+      if (isImeKey(e) || e.shiftKey || findTypedName(area) !== typed) return;
       const step = { ArrowDown: 1, ArrowUp: matches.length - 1 }[e.key];
       if (step !== undefined) setCursor({ typed, index: (active + step) % matches.length });
       else if (e.key === 'Enter' || e.key === 'Tab') select(name);

@@ -55,6 +55,7 @@ import { FormatToolbar } from './format-toolbar.tsx';
 import { MentionList } from './mention-list.tsx';
 import { StagedList } from '../media/staged-list.tsx';
 import { StagedPreviewNote } from './staged-preview-note.tsx';
+import { isImeKey } from '../ui/ime.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;
@@ -338,13 +339,13 @@ interface KeyContext extends FieldProps {
 function handleKeyDown(e: KeyboardEvent<HTMLTextAreaElement>, context: KeyContext): void {
   const { draft, conversation } = context;
   const { value, selectionStart } = e.currentTarget;
-  const isPlain = !e.nativeEvent.isComposing && !e.shiftKey;
+  const isPlain = !isImeKey(e.nativeEvent) && !e.shiftKey;
   if (isPlain && (context.commands.onKey(e.key) || context.mentions.onKey(e.key))) {
     e.preventDefault();
   } else if (isSendKey(e.nativeEvent, context.isTouch, value.slice(0, selectionStart))) {
     e.preventDefault();
     context.onSubmit();
-  } else if (e.nativeEvent.isComposing) {
+  } else if (isImeKey(e.nativeEvent)) {
     return;
   } else if (applyFormatKey(e)) {
     e.preventDefault();

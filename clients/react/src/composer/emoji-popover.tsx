@@ -6,6 +6,7 @@ import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFocused } from '../ui/focus.ts';
+import { isImeKey } from '../ui/ime.ts';
 
 export interface EmojiPopoverHandle {
   readonly open: (near: Element | undefined) => void;
@@ -49,7 +50,7 @@ export const EmojiPopover = forwardRef(function EmojiPopover(
         aria-label={strings.emoji}
         onKeyDown={(e) => {
           e.stopPropagation();
-          if (e.key === 'Escape') close();
+          if (e.key === 'Escape' && !isImeKey(e.nativeEvent)) close();
         }}
       >
         {isOpen && (

@@ -1,4 +1,5 @@
 /** Handles the Enter key in the composer. */
+import { isImeKey } from '../ui/ime.ts';
 
 export interface EnterKeyEvent {
   readonly key: string;
@@ -10,15 +11,12 @@ export interface EnterKeyEvent {
   readonly metaKey: boolean;
 }
 
-// When Enter confirms an IME candidate, Safari reports it with isComposing false and keyCode 229.
-const IME_KEY_CODE = 229;
-
 /**
  * Whether this key press should send the message. On touch devices and inside a code block, Enter alone inserts a
  * newline.
  */
 export function isSendKey(e: EnterKeyEvent, isTouch: boolean, beforeCaret = ''): boolean {
-  if (e.key !== 'Enter' || e.isComposing || e.keyCode === IME_KEY_CODE) return false;
+  if (e.key !== 'Enter' || isImeKey(e)) return false;
   if (e.ctrlKey || e.metaKey) return true;
   return !e.shiftKey && !e.altKey && !isTouch && !endsInOpenFence(beforeCaret);
 }

@@ -2,6 +2,7 @@
 import { LANGUAGES, matchLanguage } from '../i18n/languages.ts';
 import type { Strings } from '../i18n/strings.ts';
 import styles from './frame.css?inline';
+import { isImeKey } from '../ui/ime.ts';
 
 /** The frame's few strings, by language. The build copies them from the catalogs. */
 declare const FRAME_STRINGS: Record<string, object> & {
@@ -59,7 +60,7 @@ export class Frame {
     // Android's back gesture closes a modal dialog.
     this.#panel.onclose = () => this.#panel.open || close();
     this.#root.onkeydown = (e) => {
-      if (e.key !== 'Escape' || e.defaultPrevented || e.isComposing || !this.#panel.open) return;
+      if (e.key !== 'Escape' || e.defaultPrevented || isImeKey(e) || !this.#panel.open) return;
       // The chat's own dialogs close first. Its menus stop the event before it arrives here.
       if (host.firstElementChild?.shadowRoot?.querySelector('dialog[open]')) return;
       e.preventDefault();

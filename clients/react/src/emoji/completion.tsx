@@ -7,6 +7,7 @@ import { renderEmojiNames } from './named-emoji.tsx';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { getFocused } from '../ui/focus.ts';
 import { useEffectEvent } from '../ui/use-effect-event.ts';
+import { isImeKey } from '../ui/ime.ts';
 
 export interface CompletionProps {
   readonly field: RefObject<HTMLTextAreaElement | null>;
@@ -65,7 +66,7 @@ function Suggestions({ field, write, query, dismiss }: SuggestionsProps): ReactN
       write(insertText(area, `${emoji.text} `, area.selectionStart - query.length - 1));
   };
   const handleKey = useEffectEvent((e: KeyboardEvent) => {
-    if (e.isComposing || e.shiftKey) return;
+    if (isImeKey(e) || e.shiftKey) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
     if (step !== undefined) setActiveName(matches.at((active + step) % matches.length)?.name);
     else if (e.key === 'Enter' || e.key === 'Tab') select(matches[active]);

@@ -10,6 +10,7 @@ import { loadStandardEmoji, type StandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { useHost } from '../ui/host.ts';
 import { getFlip } from '../i18n/direction.ts';
+import { isImeKey } from '../ui/ime.ts';
 
 export interface EmojiPanelProps {
   readonly onSelect: (emoji: string) => void;
@@ -48,7 +49,7 @@ export function EmojiPanel({ onSelect, onManage }: EmojiPanelProps): ReactNode {
     root.current?.querySelector<HTMLElement>(isTouch ? '[role="tab"]' : 'input')?.focus();
   }, []);
   const handleSearchKey = (e: KeyboardEvent): void => {
-    if (e.nativeEvent.isComposing || items[0] === undefined) return;
+    if (isImeKey(e.nativeEvent) || items[0] === undefined) return;
     if (e.key === 'Enter') onSelect(items[0].text);
     else if (e.key === 'ArrowDown')
       root.current?.querySelector<HTMLElement>('[role="gridcell"]')?.focus();

@@ -5,6 +5,7 @@ import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { requestSearch } from '../list/search-request.ts';
 import type { ListedConversation } from './list-modules.ts';
 import { openConversation } from './route.ts';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 interface ShellKeysOptions {
   readonly client: Client;
@@ -18,7 +19,7 @@ export function useShellKeys(shell: ShellKeysOptions): void {
   // The shortcuts must work as soon as the shell is visible.
   useLayoutEffect(() => {
     const onKeyDown = (e: KeyboardEvent): void => {
-      if (e.isComposing || document.querySelector('dialog[open]') !== null) return;
+      if (isImeKey(e) || document.querySelector('dialog[open]') !== null) return;
       if (runShortcut(getKeyName(e), shell)) e.preventDefault();
     };
     addEventListener('keydown', onKeyDown);

@@ -9,6 +9,7 @@ import { useGroupLabels } from './use-group-labels.ts';
 import { canManage } from '@parley/react/internal/info/roles.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 const NAME_MAX = 100;
 
@@ -42,7 +43,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
         maxLength={NAME_MAX}
         defaultValue={info.name}
         onKeyDown={(e) => {
-          if (e.key !== 'Escape') return;
+          if (e.key !== 'Escape' || isImeKey(e.nativeEvent)) return;
           e.stopPropagation();
           setEditing(false);
         }}

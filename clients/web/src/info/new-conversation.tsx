@@ -17,6 +17,7 @@ import { UserPicker } from './user-picker.tsx';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 export interface NewConversationProps {
   readonly close: () => void;
@@ -87,7 +88,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
               value={name}
               onChange={(e) => setName(e.target.value)}
               onKeyDown={(e) => {
-                if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
+                if (e.key !== 'Enter' || isImeKey(e.nativeEvent)) return;
                 // The composer takes focus immediately and must not also receive this key press.
                 e.preventDefault();
                 start();

@@ -17,6 +17,7 @@ import {
 import { getHandle, getDisplayName, findNamesakes } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { findUniqueMatch } from './unique-match.ts';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 interface UserPickerProps {
   readonly picked: readonly User[];
@@ -53,7 +54,7 @@ export function UserPicker(props: UserPickerProps): ReactNode {
     if (only !== undefined) toggle(only);
   });
   const onKeyDown = (e: KeyboardEvent): void => {
-    if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
+    if (e.key !== 'Enter' || isImeKey(e.nativeEvent)) return;
     // Prevent the key press from also reaching the control that receives focus next.
     e.preventDefault();
     if (text.trim() === '') props.onDone();

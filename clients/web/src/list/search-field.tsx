@@ -6,6 +6,7 @@ import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState }
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { SearchScope } from './search-request.ts';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 interface SearchFieldProps {
   readonly scope: SearchScope;
@@ -37,7 +38,7 @@ export function SearchField({ scope, text, onChange, onClose }: SearchFieldProps
   }, [isOpening]);
   const onKeyDown = (e: KeyboardEvent<HTMLInputElement>): void => {
     const pane = e.currentTarget.closest('.region');
-    if (e.nativeEvent.isComposing) return;
+    if (isImeKey(e.nativeEvent)) return;
     if (e.key === 'Escape') onClose();
     else if (e.key === 'ArrowDown') findFirstRow(pane)?.focus();
     else if (e.key === 'Enter' && text !== '') setOpening(true);

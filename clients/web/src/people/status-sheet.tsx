@@ -16,6 +16,7 @@ import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { type Duration, DURATIONS, getExpiry } from './profile-times.ts';
 import './people.css';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 interface Draft {
   readonly emoji: string;
@@ -155,7 +156,7 @@ function StatusField({
         value={draft.text}
         onChange={(e) => change({ text: e.target.value })}
         onKeyDown={(e) => {
-          if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
+          if (e.key !== 'Enter' || isImeKey(e.nativeEvent)) return;
           e.preventDefault();
           onSubmit();
         }}

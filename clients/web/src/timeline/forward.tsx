@@ -10,6 +10,7 @@ import { SearchResults } from '../list/search-results.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { ForwardSheetProps } from '@parley/react/internal/ui/host.ts';
+import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
 export function ForwardSheet(props: ForwardSheetProps): ReactNode {
   const { conversation, messageKey, close } = props;
@@ -70,7 +71,7 @@ export function ForwardSheet(props: ForwardSheetProps): ReactNode {
 
 /** Moves focus to the first result, so that pressing Enter again forwards the message there. */
 function focusFirstResult(e: KeyboardEvent<HTMLInputElement>): void {
-  if (e.nativeEvent.isComposing || !['Enter', 'ArrowDown'].includes(e.key)) return;
+  if (isImeKey(e.nativeEvent) || !['Enter', 'ArrowDown'].includes(e.key)) return;
   e.preventDefault();
   e.currentTarget.parentElement?.querySelector<HTMLElement>('.list-row')?.focus();
 }
