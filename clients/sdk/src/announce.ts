@@ -16,7 +16,7 @@ import type { Emitter } from './emitter.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
 import { isCountable } from './log/message-merge.ts';
 import type { History } from './sync/history.ts';
-import type { MethodCall } from './connection/server-calls.ts';
+import type { MethodCall } from './protocol/server-calls.ts';
 
 export interface Announcer {
   readonly history: History;

@@ -110,5 +110,5 @@ export {
   type ChannelPreview,
 } from './workspace/channels.ts';
 export { attachLinkCard } from './workspace/attach-link-card.ts';
-export { callMethod } from './connection/server-calls.ts';
+export { callMethod } from './protocol/server-calls.ts';
 export type { MethodRequests, MethodResponses } from './protocol/methods.ts';

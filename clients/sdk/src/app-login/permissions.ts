@@ -4,7 +4,7 @@ import { getEngine } from '../client.ts';
 import { isInNamedApplication } from '../protocol/ids.ts';
 import { Cell, type Store } from '../store.ts';
 import { watchHints } from '../workspace/hints.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export type Permission =
   | 'start_dms'

@@ -7,7 +7,7 @@ import { watchHints } from '../workspace/hints.ts';
 import type { Call, Calls, CallState } from './call-interface.ts';
 import { CallSession } from './call-session.ts';
 import { coalesce } from './coalesce.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 /** Listed calls are polled, because the server sends no hint when ringing times out or the caller vanishes. */
 const RINGING_POLL_MS = 3_000;

@@ -22,7 +22,7 @@ import { coalesce } from './coalesce.ts';
 import { LocalMedia } from './local-media.ts';
 import { PeerMesh } from './peer-mesh.ts';
 import { SignalCodec } from './signal-codec.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 import type { MethodRequests } from '../protocol/methods.ts';
 
 const TICK_MS = 1_250;

@@ -5,7 +5,7 @@ import type { LocalMedia } from './local-media.ts';
 import { PeerLink } from './peer-link.ts';
 import type { SignalCodec } from './signal-codec.ts';
 import { isSignal } from './signal.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 
 interface MeshOptions {
   readonly engine: Engine;

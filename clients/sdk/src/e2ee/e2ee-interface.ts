@@ -22,7 +22,7 @@ import type {
   EncryptedConversations,
 } from '../encrypted/encryption-interface.ts';
 import type { Store } from '../store.ts';
-import type { MethodCall } from '../connection/server-calls.ts';
+import type { MethodCall } from '../protocol/server-calls.ts';
 
 export type EncryptionPhase =
   /** The state is not known yet, or the client has never connected. */

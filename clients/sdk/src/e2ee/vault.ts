@@ -7,7 +7,7 @@
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { Bytes } from './suite.ts';
-import type { MethodCall } from '../connection/server-calls.ts';
+import type { MethodCall } from '../protocol/server-calls.ts';
 
 export interface VaultKey {
   readonly number: number;

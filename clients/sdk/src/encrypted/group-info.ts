@@ -2,7 +2,7 @@
  * Handles an encrypted group's name and description, which are sent to members in the same way as messages. Also finds
  * the users who cannot be added to an encrypted group because they do not have keys.
  */
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { MessageRef } from '../message-interface.ts';

@@ -3,7 +3,7 @@
  * the start. The server could forge any plaintext row, so the boundary can only move backward and is never later than
  * an encrypted row.
  */
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { Body, ConversationResource, Sequence } from '../protocol/contract.ts';
 import { getContent, type CountedItem, type Item } from './batch-items.ts';

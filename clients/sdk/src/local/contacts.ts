@@ -3,7 +3,7 @@
  * pushes changes made on other devices and reports any that were missed.
  */
 import type { ContactState } from '../account-interface.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { Contact, UserId } from '../protocol/contract.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';

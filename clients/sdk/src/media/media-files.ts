@@ -10,7 +10,7 @@ import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './med
 import { type PutPart, putPart } from './put-part.ts';
 import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './file-cipher.ts';
 import { Uploads } from './uploads.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

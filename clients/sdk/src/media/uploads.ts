@@ -21,7 +21,7 @@ import {
   ENCRYPTED_CHUNK_BYTES,
   getEncryptedSize,
 } from './file-cipher.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

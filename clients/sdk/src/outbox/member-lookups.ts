@@ -1,5 +1,5 @@
 /** Replaces `member_lookup` entities with mentions. The server finds the members, so the device needs no member list. */
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { ConversationId, Entity, Text } from '../protocol/contract.ts';
 
 type Match = Pick<Entity, 'userId' | 'length'>;

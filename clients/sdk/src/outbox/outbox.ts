@@ -2,7 +2,7 @@
  * Drives the outbox state machine. This class applies the machine's effects to the store, the connection and the cache
  * in order, and feeds the results back. It also manages the message refs that are returned to callers.
  */
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { Content, Key, MessageRef, SendState } from '../message-interface.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type {

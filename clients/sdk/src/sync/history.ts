@@ -9,7 +9,7 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import { getCoveredRange, isAtEdge, type PageRequest } from './page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { pickNewer } from '../log/message-merge.ts';

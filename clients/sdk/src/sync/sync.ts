@@ -28,7 +28,7 @@ import {
   type SyncOutcome,
   type SyncPorts,
 } from './sync-machine.ts';
-import type { MethodCall } from '../connection/server-calls.ts';
+import type { MethodCall } from '../protocol/server-calls.ts';
 
 /** The maximum number of events per transaction. */
 const BATCH_MAX = 64;

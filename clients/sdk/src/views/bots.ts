@@ -1,6 +1,6 @@
 /** Bot interactions. Nothing is cached, so every call goes to the server. */
 import type { Bots, Webhook } from '../bots-interface.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { HostPort } from '../host.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import { newUuid } from '../protocol/uuid.ts';

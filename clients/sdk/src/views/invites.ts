@@ -2,7 +2,7 @@
 import type { Invitation, Invites } from '../conversation-interface.ts';
 import type { ConversationId, Invite } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import { newUuid } from '../protocol/uuid.ts';
 
 interface InvitesContext extends ServerCalls {

@@ -1,6 +1,6 @@
 /** Paginated message search results. The first page is fetched on the first subscription. */
 import type { Found, FoundMessage, FoundStore, MessageQuery } from '../client-interface.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import { Cell } from '../store.ts';
 
 interface Page {

@@ -4,7 +4,7 @@ import { FakeHost } from '../../test/fake-host.ts';
 import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 import { UserStore, REFRESH_MS } from './users.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 
 function rename({ server }: ClientFixture, userId: string, name: string): void {
   server.users.set(userId, name);

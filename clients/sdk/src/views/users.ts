@@ -6,7 +6,7 @@ import type { ConversationId, Sequence, ServerFrame, User, UserId } from '../pro
 import { newUuid } from '../protocol/uuid.ts';
 import type { HostPort } from '../host.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import { Cell } from '../store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 

@@ -12,7 +12,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from './users.ts';
 import type { EncryptedConversations, ReadRange } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
-import type { ServerCalls } from '../connection/server-calls.ts';
+import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { SavedDraft } from '../local/draft.ts';
 
 export interface OpenTimeline {

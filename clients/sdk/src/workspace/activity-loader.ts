@@ -9,7 +9,7 @@ import type { ConversationId, Message, Sequence, UserId } from '../protocol/cont
 import { findMention, type MentionKind } from '../protocol/notification-rules.ts';
 import { isShallowEqual } from '../store.ts';
 import { getVisibility, type Visibility } from './visibility.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export interface ActivityItem {
   readonly kind: MentionKind | 'reply' | 'reaction';

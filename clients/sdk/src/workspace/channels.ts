@@ -5,7 +5,7 @@ import type { Conversation } from '../conversation-interface.ts';
 import { platformHost } from '../host.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 /** A channel as it appears in the directory. */
 export interface Channel {

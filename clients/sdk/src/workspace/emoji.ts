@@ -1,6 +1,6 @@
 /** Custom emoji. To use one, write `:name:` in a message's text or as a reaction. */
 import type { Client } from '../client-interface.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export interface CustomEmoji {
   readonly name: string;

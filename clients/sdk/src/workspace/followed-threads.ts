@@ -8,7 +8,7 @@ import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 /** Pass `root` or `lastReply` to `conversation.quote` to get its text, also in an encrypted conversation. */
 export interface FollowedThread {

@@ -3,7 +3,7 @@ import type { Client } from '../client-interface.ts';
 import { applyMatches, fetchMatches, listLookups } from '../outbox/member-lookups.ts';
 import type { ConversationId, Role, Text, User } from '../protocol/contract.ts';
 import { isPermanentError } from '../protocol/errors.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export interface MemberQuery {
   readonly conversationId: ConversationId;

@@ -6,7 +6,7 @@ import type { QuietDay } from '../protocol/quiet-time.ts';
 import { Cell, type Store } from '../store.ts';
 import type { HostPort } from '../host.ts';
 import { watchHints } from './hints.ts';
-import { callServer, type MethodCall } from '../connection/server-calls.ts';
+import { callServer, type MethodCall } from '../protocol/server-calls.ts';
 
 export interface NotificationSettings {
   /** The default for conversations. `mentions` includes direct messages. */

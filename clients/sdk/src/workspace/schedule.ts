@@ -5,7 +5,7 @@ import type { Content } from '../message-interface.ts';
 import type { ConversationId, Sequence, TextMessage } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { callServer, type MethodCall } from '../connection/server-calls.ts';
+import { callServer, type MethodCall } from '../protocol/server-calls.ts';
 
 export interface ScheduledItem {
   readonly itemId: string;

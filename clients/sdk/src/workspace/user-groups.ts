@@ -1,7 +1,7 @@
 /** User groups, such as `@oncall`. To mention one, add a `mention_group` entity with its `userGroupId`. */
 import type { Client } from '../client-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export interface UserGroup {
   readonly userGroupId: string;

@@ -2,7 +2,7 @@
 import type { Engine } from '../engine.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
-import { callServer } from '../connection/server-calls.ts';
+import { callServer } from '../protocol/server-calls.ts';
 
 export interface UserRecord {
   readonly kind: string;

@@ -1,4 +1,4 @@
-import type { MethodRequests, MethodResponses } from '../protocol/methods.ts';
+import type { MethodRequests, MethodResponses } from './methods.ts';
 
 /** A method's name with a request that fits its schema. */
 export type MethodCall = {
