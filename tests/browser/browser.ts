@@ -43,7 +43,7 @@ export function openBrowser(): Promise<Browser> {
   );
 }
 
-export const benchmarkBrowsers = new WeakSet<Browser>();
+export const benchmarkBrowsers: WeakSet<Browser> = new WeakSet();
 
 /** Keeps Chromium's usual processes, so that timings match what a user sees. */
 export async function openBenchmarkBrowser(): Promise<Browser> {

@@ -4,7 +4,7 @@ import { after } from 'mocha';
 import type { BrowserContext } from 'playwright-core';
 
 const clickedActions = new Set<string>();
-export const repeatedActions = new Set<string>();
+export const repeatedActions: Set<string> = new Set();
 
 after('each double-clicked action acts once', () => {
   if (clickedActions.size > 0)
@@ -25,7 +25,7 @@ declare function reportAction(action: string, isRepeated: boolean): void;
 function repeatClicks(): void {
   const READ = /[./:](get|list|search|preview|resolve|check|sync)[a-z]*$/i;
   const BACKGROUND =
-    /^(UserData|Media)\.|\.(Report|SetMyState|Heartbeat|Signal)$|\/(refresh|media)|session:|SessionService/;
+    /^(UserData|Media)\.|^(Threads|Devices)\.Update|\.(Report|SetMyState|Heartbeat|Signal)$|\/(refresh|media)|session:|SessionService/;
   /** A second click on these controls is meant to undo the first. */
   const TOGGLE = '[aria-pressed], [aria-checked], [aria-expanded]';
   /** Request IDs and ciphertext differ between two runs of an action. */

@@ -73,7 +73,7 @@ export class PseudoLocale {
 
   async check(
     screen: string,
-    pages = this.#contexts.flatMap((each) => each.pages()),
+    pages: Page[] = this.#contexts.flatMap((each) => each.pages()),
   ): Promise<void> {
     for (const page of pages) {
       // The console may stay in English, and pages that the server renders have no markers.
@@ -113,6 +113,8 @@ function markMessage(key: string, value: unknown): unknown {
 /** Runs in the page. */
 function watchText(listClipped: () => string[]): () => Inspection {
   const MARKED = /([a-z]+)\u2063/gi;
+  /** The browser names the call devices. */
+  const IGNORED = 'script, style, noscript, .call-devices option';
   const LABELS = ['aria-label', 'title', 'placeholder', 'alt'];
   const originals = new WeakMap<Node, string>();
   const strip = (text: string): string => text.replaceAll('\u2063', '');
@@ -124,9 +126,7 @@ function watchText(listClipped: () => string[]): () => Inspection {
     node instanceof Element
       ? [
           ...LABELS.flatMap((name) => node.getAttributeNode(name) ?? []),
-          ...(node.matches('script, style, noscript')
-            ? []
-            : [...node.childNodes].flatMap(listTexts)),
+          ...(node.matches(IGNORED) ? [] : [...node.childNodes].flatMap(listTexts)),
         ]
       : node instanceof Text
         ? [node]
@@ -154,7 +154,10 @@ function watchText(listClipped: () => string[]): () => Inspection {
     const marked = texts.filter(({ shown, text }) => shown !== text);
     for (const { node, text } of marked)
       node.nodeValue = text.replace(MARKED, (_, word: string) => word.replace(/./g, accent));
-    const clipped = listClipped();
+    // Content, such as a file name, may be cut short.
+    const clipped = listClipped().filter((text) =>
+      marked.some(({ node }) => text.startsWith(`${node.nodeValue} in .`)),
+    );
     for (const { node, shown } of marked) node.nodeValue = shown;
     const unmarked = texts.map(({ text }) => text.replace(MARKED, '…'));
     return { markedCount: marked.length, unmarked, clipped };
