@@ -141,7 +141,10 @@ async function main(): Promise<void> {
     ['clients/sdk/src/protocol/quiet-time.ts', generateCopy('core/quiet-time.ts')],
     ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/react/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
-    ['clients/sdk/src/markup/parser.ts', generateCopy('core/markup/parser.ts')],
+    ...['parser', 'dialects', 'text-writer'].map((name): [string, string] => [
+      `clients/sdk/src/markup/${name}.ts`,
+      generateCopy(`core/markup/${name}.ts`).replaceAll("from '../", "from '../protocol/"),
+    ]),
     ['clients/react/src/emoji/name-table.ts', generateEmojiNames()],
     ['clients/react/src/i18n/catalog.ts', generateCopy('core/i18n/catalog.ts')],
     ['clients/react/src/i18n/languages.ts', generateCopy('core/i18n/languages.ts')],

@@ -1,7 +1,6 @@
 /** Converts Slack's mrkdwn and Mattermost's Markdown, including their links, mentions and emoji names. */
 import { decodeId } from '../ids.ts';
 import { normalizeLineEnds } from '../text-cleanup.ts';
-import type { EmojiNames } from './emoji-names.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
@@ -14,7 +13,7 @@ export interface NameResolver {
   readonly findUserGroup?: (key: string) => { userGroupId: string; handle: string } | undefined;
   /** Returns the label of a user, channel or user group for a reference that has none. */
   readonly getLabel?: (key: string) => string | undefined;
-  readonly emoji: Pick<EmojiNames, 'resolve'>;
+  readonly emoji: { resolve(name: string): string | undefined };
   /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
   /** True if Markdown accepts Slack's references, `@here`, `@channel`, `@all` and user group handles, as Mattermost's webhooks do. */
@@ -47,6 +46,12 @@ export function convertMarkdown(source: string, names: NameResolver): FormattedT
   const out = new TextWriter();
   new DialectWriter(out, names).markdown(source);
   return out.build();
+}
+
+/** Converts a backend's or bot's Markdown. Mentions and emoji names stay text, because a language model may have written them. */
+export function convertPlainMarkdown(source: string): FormattedText {
+  const names = { getUserName: () => undefined, emoji: { resolve: () => undefined } };
+  return convertMarkdown(source.trim(), names);
 }
 
 export class DialectWriter {

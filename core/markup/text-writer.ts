@@ -137,7 +137,7 @@ function sliceEntities({ entities }: FormattedText, from: number, to: number): T
 function computeFittingLength(entities: readonly TextEntity[], max: number): number {
   let bytes = 0;
   for (const { offset, url = '', userGroupId, person: user, conversation } of entities) {
-    bytes += ENTITY_OVERHEAD_BYTES + Buffer.byteLength(url);
+    bytes += ENTITY_OVERHEAD_BYTES + (url === '' ? 0 : new TextEncoder().encode(url).length);
     if ((user ?? userGroupId ?? conversation) !== undefined) bytes += USER_ID_BYTES;
     if (bytes > ENTITY_BYTES_MAX && offset > 1) return offset;
   }

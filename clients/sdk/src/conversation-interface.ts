@@ -1,7 +1,15 @@
 /** The public API for conversations: the list, and each conversation's details, members and messages. */
 import type { Bots } from './bots-interface.ts';
 import type { OutgoingFile } from './media/media-interface.ts';
-import type { Content, Key, MessageRef, Quote, Row, SendState } from './message-interface.ts';
+import type {
+  Content,
+  Key,
+  MessagePreview,
+  MessageRef,
+  Quote,
+  Row,
+  SendState,
+} from './message-interface.ts';
 import type {
   ConversationId,
   ConversationSettings,
@@ -329,7 +337,10 @@ export interface Conversation {
   readonly invites: Invites;
   readonly bots: Bots;
   readonly draft: DraftStore;
+  /** Includes the senders of `previews`. */
   readonly typing: Store<readonly UserId[]>;
+  /** The messages that are being streamed, oldest first, including thread replies. Updated only while a timeline is open. */
+  readonly previews: Store<readonly MessagePreview[]>;
   /** At most 3 timelines can be open. Opening a fourth closes the oldest. Timelines with `keepOpen` do not count. */
   timeline(at?: Place, options?: TimelineOptions): Timeline;
   receipts(sequence: Sequence): ReceiptsStore;
@@ -362,6 +373,8 @@ export interface Conversation {
    */
   report(key: Key, words: string): Promise<void>;
   setTyping(): void;
+  /** Requests that the sender stop writing. The sender then usually sends the text so far. Requires `info.canSend`. */
+  stopPreview(preview: Pick<MessagePreview, 'key' | 'sender'>): Promise<void>;
   /** A message that this device cannot decrypt is never reported as read. It becomes unread again if its key arrives. */
   markRead(sequence: Sequence): void;
   markUnread(): void;

@@ -126,14 +126,14 @@ export class FakeServer {
     return this.append(conversation, user, { message: { text: { body: text }, ...more } });
   }
 
-  append(conversation: FakeConversation, user: UserId, body: LogRow['body']): LogRow {
+  append(conversation: FakeConversation, user: UserId, body: LogRow['body'], key?: string): LogRow {
     const sequence = conversation.head + 1;
     const row: LogRow = {
       sequence,
       timeMs: this.tick(),
       senderUserId: user,
       senderDeviceId: 'dev_other',
-      clientMessageId: `00000000-0000-4000-8000-${String(this.#changes).padStart(12, '0')}`,
+      clientMessageId: key ?? `00000000-0000-4000-8000-${String(this.#changes).padStart(12, '0')}`,
       ...(body === undefined ? {} : { body }),
     };
     conversation.add(row);

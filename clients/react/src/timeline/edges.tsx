@@ -90,7 +90,10 @@ function retry(state: TimelineState, timeline: Timeline): Promise<void> {
 
 /** Shows a typing indicator where the message will appear. The conversation header shows the same information as text. */
 export function TypingIndicator({ conversation }: { conversation: Conversation }): ReactNode {
-  const [typist] = useStore(conversation.typing);
+  const previews = useStore(conversation.previews);
+  const typist = useStore(conversation.typing).find((id) =>
+    previews.every(({ sender }) => sender !== id),
+  );
   const { kind } = useStore(conversation.info);
   const name = useName(typist);
   if (typist === undefined) return null;

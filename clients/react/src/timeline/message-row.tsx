@@ -32,6 +32,8 @@ import { type Failure, getFailure } from './failure.ts';
 import { FormattedText } from './formatted-text.tsx';
 import type { RunPosition } from './items.ts';
 import { QuoteText } from './inline-text.tsx';
+import { isPreview } from './render-range.ts';
+import { usePreviewCode } from './use-previews.ts';
 import { getRowText, useSpokenText } from './row-text.ts';
 import { Byline, getHueStyle, SenderAvatar, SenderName } from './sender.tsx';
 import { LinkContext } from './text-link.tsx';
@@ -50,6 +52,7 @@ export interface RowActions {
   readonly openMenu: (key: string, near: MenuAnchor) => void;
   /** Jumps to the message that a reply quotes. */
   readonly jumpToQuoted: (sequence: number) => void;
+  readonly focusComposer?: () => void;
   readonly react: (key: string, emoji: string, isOn: boolean) => void;
   readonly press: (sequence: number, buttonId: string) => Promise<void>;
 }
@@ -77,7 +80,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const name = row.content?.origin?.sender || accountName || strings.someone;
   const time = useTimes().formatTime(row.timeMs);
   // Animate the message into place if the user has just written it.
-  const [isFresh] = useState(row.sequence === undefined);
+  const [isFresh] = useState(row.sequence === undefined && !isPreview(row));
   const hasHint = !row.deleted && (isUndecrypted(state) || writtenMentions.has(row.key));
   const isWorkspace = useLayout() === 'workspace';
   const hasByline = isWorkspace && run.first;
@@ -101,7 +104,9 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
       data-state={state?.is}
       data-step={state?.is === 'SENDING' ? state.step : undefined}
       tabIndex={props.isActive ? 0 : -1}
-      aria-label={label.filter((part) => part !== '').join(', ')}
+      aria-label={
+        isPreview(row) ? strings.isTyping(name) : label.filter((part) => part !== '').join(', ')
+      }
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
       onContextMenu={(e) => openMenuAt(e, props)}
@@ -125,14 +130,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
         {row.content?.buttons !== undefined && (
           <Buttons row={row} isActive={props.isActive} press={actions.press} />
         )}
-        <button
-          type="button"
-          className="sr-only"
-          tabIndex={-1}
-          aria-haspopup="menu"
-          aria-label={strings.messageActions}
-          onClick={(e) => actions.openMenu(row.key, e.currentTarget)}
-        />
+        {isPreview(row) ? <PreviewControls {...props} /> : <MenuButton {...props} />}
       </div>
       {getChips(row).length > 0 && (
         <Reactions row={row} isActive={props.isActive} actions={actions} />
@@ -143,6 +141,24 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
     </article>
   );
 });
+
+function MenuButton({ row, actions }: MessageProps): ReactNode {
+  return (
+    <button
+      type="button"
+      className="sr-only"
+      tabIndex={-1}
+      aria-haspopup="menu"
+      aria-label={strings.messageActions}
+      onClick={(e) => actions.openMenu(row.key, e.currentTarget)}
+    />
+  );
+}
+
+function PreviewControls({ row, actions }: MessageProps): ReactNode {
+  const code = usePreviewCode(true);
+  return code && <code.StopButton row={row} {...actions} />;
+}
 
 function getTick(
   state: SendState | undefined,
@@ -159,7 +175,7 @@ function isUndecrypted(state: SendState | undefined): boolean {
 
 function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps): void {
   // `isCollapsed` is true for a selection inside a shadow root.
-  if (window.getSelection()?.type === 'Range') return;
+  if (window.getSelection()?.type === 'Range' || isPreview(row)) return;
   e.preventDefault();
   const isKey = e.clientX === 0 && e.clientY === 0;
   actions.openMenu(row.key, isKey ? e.currentTarget : { x: e.clientX, y: e.clientY });
@@ -278,6 +294,14 @@ function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }):
   const { conversationId } = useConversationScope();
   const { renderContent } = useHost();
   if (row.deleted) return <span className="gone">{strings.messageDeleted}</span>;
+  if (isPreview(row) && !row.content?.text?.body)
+    return (
+      <span className="thinking">
+        <i />
+        <i />
+        <i />
+      </span>
+    );
   const card =
     renderContent?.(row, client.conversation(conversationId)) ?? cards?.renderCard(row, isActive);
   if (card) return card;
@@ -294,7 +318,7 @@ function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }):
 }
 
 function isBigEmoji(row: MessageRow): boolean {
-  return !row.deleted && isOnlyEmoji(getRowText(row));
+  return !row.deleted && !isPreview(row) && isOnlyEmoji(getRowText(row));
 }
 
 interface ReplyQuoteProps {
@@ -385,6 +409,7 @@ function getRowClass({ row, run, isGroup }: MessageProps, isFresh: boolean): str
     last: run.last,
     reacted: getChips(row).length > 0,
     fresh: isFresh,
+    streaming: isPreview(row),
     bare: isBigEmoji(row) && row.quote === undefined,
   };
   return Object.entries(names)

@@ -27,9 +27,15 @@ interface Slice {
 
 export const AT_END: RenderRange = { from: undefined, to: undefined };
 
+/** Returns true for the row of a message that is still being streamed. Such rows follow all others. */
+export function isPreview(row: Keyed | undefined): boolean {
+  return row !== undefined && 'isPreview' in row;
+}
+
 export function toSlice(rows: readonly Keyed[], shown: RenderRange): Slice {
   const last = shown.to === undefined ? -1 : rows.findIndex((row) => row.key === shown.to);
-  const to = last === -1 ? rows.length : last + 1;
+  // A preview that finishes moves above the others, which must stay rendered.
+  const to = last === -1 || isPreview(rows[last + 1]) ? rows.length : last + 1;
   const first = shown.from === undefined ? -1 : rows.findIndex((row) => row.key === shown.from);
   // At the end of the timeline, the oldest rows are dropped as new ones arrive.
   const oldest = shown.to === undefined ? to - RENDERED_MAX : 0;

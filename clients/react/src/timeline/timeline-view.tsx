@@ -42,7 +42,9 @@ import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
 import { RowMenu, type RowMenuHandle } from './row-menu.tsx';
 import { ServiceArticle } from './service-row.tsx';
-import { type Viewport, useViewport } from './use-viewport.ts';
+import { hasOlder, type Viewport, useViewport } from './use-viewport.ts';
+import { useRowsWithPreviews } from './use-previews.ts';
+import { isPreview } from './render-range.ts';
 import { useReadMarkers } from './use-read-markers.ts';
 import { useUnreadMark } from './use-unread-mark.ts';
 import { useUnsentIndicator } from './use-unsent-indicator.ts';
@@ -64,7 +66,7 @@ interface TimelineViewProps {
 export function TimelineView(props: TimelineViewProps): ReactNode {
   const { conversation, timeline } = props;
   const { markedFrom, isHeld, markUnread } = useUnreadMark(props);
-  const state = useTimelineState(timeline, markedFrom);
+  const state = useTimelineState(props, markedFrom);
   const layout = useLayout();
   const info = useStore(conversation.info);
   const isReadOnly = useIsReadOnly();
@@ -130,7 +132,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
       <RowMenu
         ref={menu}
         conversation={conversation}
-        rows={shown}
+        rows={shown.filter((row) => !isPreview(row))}
         edit={props.edit}
         reply={props.reply}
         markUnread={markUnread}
@@ -143,9 +145,14 @@ function useShownRows(rows: readonly Row[], { from, to }: Viewport): readonly Ro
   return useMemo(() => rows.slice(from, to), [rows, from, to]);
 }
 
-function useTimelineState(timeline: Timeline, markedFrom: number | undefined): MarkedState {
+function useTimelineState(
+  { conversation, timeline }: TimelineViewProps,
+  markedFrom: number | undefined,
+): MarkedState {
   const state = useStore(timeline);
-  const rows = useMemo(() => withoutRedundantReaders(state.rows), [state.rows]);
+  const stored = useMemo(() => withoutRedundantReaders(state.rows), [state.rows]);
+  const isLoaded = stored.length > 0 || !(state.loading || hasOlder(state));
+  const rows = useRowsWithPreviews(conversation, stored, state.atEnd && isLoaded);
   return useMemo(
     () => ({ ...state, rows, ...(markedFrom && { markedFrom, newFrom: markedFrom }) }),
     [state, rows, markedFrom],
@@ -181,6 +188,8 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
     [watchLinks, conversation, jumpToSequence],
   );
   const [active, setActive] = useState<string | undefined>(undefined);
+  const leave = useRef(props.onLeave);
+  leave.current = props.onLeave;
   const actions = useMemo(
     () => ({
       conversationId: conversation.id,
@@ -189,6 +198,7 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
         menu.current?.open(key, near);
       },
       jumpToQuoted: jumpToSequence,
+      focusComposer: () => leave.current(),
       react: (key: string, emoji: string, isOn: boolean) => {
         conversation.react(key, emoji, isOn);
       },
@@ -203,7 +213,7 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
     },
     [actions],
   );
-  useLongPress(box, '.bubble', press);
+  useLongPress(box, ':not(.streaming) > .bubble', press);
   return { actions, active, setActive };
 }
 
@@ -376,6 +386,7 @@ interface RowKeyContext {
 
 /** Handles a key press on a row. Returns true if the key was handled. */
 function onRowKey(name: string, row: HTMLElement, context: RowKeyContext): boolean {
+  if (row.classList.contains('streaming') && !/^(Arrow|Home|End|Escape)/.test(name)) return false;
   const key = row.dataset['key'] ?? '';
   const rows = [...(row.parentElement?.querySelectorAll<HTMLElement>('[data-key]') ?? [])];
   const at = rows.indexOf(row);

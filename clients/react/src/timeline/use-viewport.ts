@@ -22,6 +22,7 @@ import {
   followEnd,
   growNewer,
   growOlder,
+  isPreview,
   pinEnd,
   type RenderRange,
   toSlice,
@@ -106,8 +107,7 @@ export function useViewport(
       pane.scrollToEnd();
     } else if (shown.to !== undefined) pane.restoreAnchor();
   });
-  const isPinned = shown.to !== undefined;
-  useEffect(() => timeline.follow(!isPinned), [timeline, isPinned]);
+  useFollow(timeline, state.rows[to - 1], shown, setShown);
   // An edge can come into view without a scroll event, either when the rows change or when a failed load becomes
   // retryable.
   useEffect(moved, [moved, from, to, state.rows.length, state.failed, state.atEnd]);
@@ -125,6 +125,19 @@ export function useViewport(
 
   const isFollowing = shown.to === undefined && state.atEnd;
   return { from, to, isFollowing, scrollToEnd, scrollToRow, jumpToSequence, grow };
+}
+
+/** Holds back new rows while the range is pinned, unless it ends with a preview, which its message must replace. */
+function useFollow(
+  timeline: Timeline,
+  last: Row | undefined,
+  shown: RenderRange,
+  setShown: (shown: RenderRange) => void,
+): void {
+  const previewKey = isPreview(last) ? last?.key : undefined;
+  if (shown.to && previewKey && shown.to !== previewKey) setShown({ ...shown, to: previewKey });
+  const isFollowing = shown.to === undefined || previewKey !== undefined;
+  useEffect(() => timeline.follow(isFollowing), [timeline, isFollowing]);
 }
 
 /** Returns the first row to render. The rows above the viewport are added after the first paint. */

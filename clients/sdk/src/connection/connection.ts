@@ -326,7 +326,7 @@ export class Connection {
     const hello = {
       token,
       push: 'full' as const,
-      features: ['partialSync', 'hints', 'progress'],
+      features: ['partialSync', 'hints', 'progress', 'previews'],
       ...(resume && { resume }),
     };
     this.#socket?.send([{ id: this.#helloId, hello }]);

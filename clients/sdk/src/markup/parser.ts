@@ -123,6 +123,14 @@ export function writeInline(line: string, syntax: Syntax): void {
   new InlineParser(line, syntax).write();
 }
 
+/** Returns the Markdown delimiters that more text on this line could close, outermost first. */
+export function findOpenDelimiters(line: string): DelimiterRun[] {
+  const out: Output = { write: () => undefined, within: () => undefined };
+  const parser = new InlineParser(line, { out, isMarkdown: true, tokenAt: () => undefined });
+  parser.write();
+  return parser.openRuns;
+}
+
 /** Removes the group mentions that are not the author's own words: those in a quote, a link label, code or deleted text. */
 export function withoutQuotedGroupMentions<
   T extends { readonly type: string; readonly offset?: number; readonly length?: number },
@@ -267,6 +275,10 @@ class InlineParser {
   constructor(line: string, syntax: Syntax) {
     this.#line = line;
     this.#syntax = syntax;
+  }
+
+  get openRuns(): DelimiterRun[] {
+    return this.#openers.map(({ run }) => run);
   }
 
   write(): void {

@@ -649,6 +649,14 @@ export interface ServerFrame {
     readonly conversationId: ConversationId;
     readonly userId?: UserId;
     readonly state?: 'typing' | 'stopped';
+    /** `markdown` replaces the text from `offset`, in UTF-16 units. */
+    readonly preview?: {
+      readonly clientMessageId: string;
+      readonly offset?: number;
+      readonly markdown?: string;
+      readonly replyTo?: Sequence;
+      readonly threadRoot?: Sequence;
+    };
   };
   readonly caughtUp?: { readonly syncToken?: string };
   readonly gap?: Gap;

@@ -23,6 +23,7 @@ import type {
 import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messages.ts';
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
 import type { MessageBatch } from './message-batch.ts';
+import { PreviewAssembler, type PreviewUpdate } from './preview-assembler.ts';
 import { notifyLevel } from '../views/notify-level.ts';
 import { ALL_ROWS, type Span, findSpan } from '../log/ranges.ts';
 import { unreadCount } from '../log/unread.ts';
@@ -114,6 +115,8 @@ export interface SyncOutcome {
     readonly userId: UserId;
     readonly isTyping: boolean;
   }[];
+  /** Optional, because the leading tab may run an earlier version. */
+  previews?: PreviewUpdate[];
   syncToken?: string;
   /** True if the full conversation list must be fetched. */
   needsList: boolean;
@@ -160,6 +163,7 @@ export class SyncMachine {
   readonly #threadPushes: [pushCount: number, frame: ReceiptsFrame][] = [];
   readonly logs: Map<ConversationId, ConversationLog> = new Map();
   readonly #ports: SyncPorts;
+  readonly #previews = new PreviewAssembler();
   #syncToken = '';
   /** The conversations seen in list pages or pushes since we started needing a full list. Undefined if we do not need one. */
   #listed: Set<ConversationId> | undefined;
@@ -380,14 +384,17 @@ export class SyncMachine {
     }
     if (frame.gap !== undefined) this.#onGap(frame.gap, outcome);
     this.#unsynced = frame.unavailable ?? this.#unsynced;
-    if (frame.typing?.userId !== undefined)
-      outcome.typing.push({
-        conversationId: frame.typing.conversationId,
-        userId: frame.typing.userId,
-        isTyping: frame.typing.state !== 'stopped',
-      });
+    if (frame.typing !== undefined) this.#onTyping(frame.typing, outcome);
     if (frame.token?.syncToken !== undefined) this.#setToken(frame.token.syncToken, outcome);
     if (frame.caughtUp !== undefined) this.#onCaughtUp(frame.caughtUp.syncToken ?? '', outcome);
+  }
+
+  #onTyping(typing: NonNullable<ServerFrame['typing']>, outcome: SyncOutcome): void {
+    const { conversationId, userId, state, preview } = typing;
+    const update = this.#getUndeleted(conversationId) && this.#previews.apply(typing);
+    if (update) (outcome.previews ??= []).push(update);
+    else if (userId !== undefined && preview === undefined)
+      outcome.typing.push({ conversationId, userId, isTyping: state !== 'stopped' });
   }
 
   #onGap(gap: NonNullable<ServerFrame['gap']>, outcome: SyncOutcome): void {
@@ -563,6 +570,7 @@ export class SyncMachine {
     if (log === undefined) return;
     if (log.resource.me?.role !== '') outcome.removed.push(conversationId);
     log.leave();
+    this.#previews.forget(conversationId);
     outcome.touched.add(conversationId);
     // The flag is stored with the sync token, so that the check survives a restart.
     log.isDoubtful = !checked && log.isOnServer;

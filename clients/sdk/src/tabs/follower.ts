@@ -272,7 +272,7 @@ export class Follower {
     for (const [id, changed] of messages)
       for (const [sequence, message] of changed) batch.of(id).set(sequence, message);
     this.#applyLogs(logs);
-    views.onSynced(isStale ? { ...outcome, typing: [] } : outcome, batch);
+    views.onSynced(isStale ? { ...outcome, typing: [], previews: [] } : outcome, batch);
     for (const { conversationId } of outcome.begunAnew) views.onReset(conversationId);
     emitSyncEvents(engine, events, outcome, !isStale);
   }

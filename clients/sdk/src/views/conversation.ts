@@ -12,6 +12,7 @@ import type {
 import type {
   Content,
   Key,
+  MessagePreview,
   MessageRef,
   MessageRow,
   Quote,
@@ -41,6 +42,8 @@ import { MessageReceipts } from './message-receipts.ts';
 import { createCompletedRef } from '../outbox/completed-ref.ts';
 import type { OutboxEntry, RowRef } from '../outbox/outbox-entry.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
+import { LivePreviews } from './previews.ts';
+import type { PreviewUpdate } from '../sync/preview-assembler.ts';
 import { Quotes } from './quotes.ts';
 import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import { Cell, Derived, isShallowEqual, type Store, type Watch } from '../store.ts';
@@ -51,6 +54,11 @@ import { type PendingChange, RowBuilder, type RowsInput } from './timeline-rows.
 interface ReactorsPage {
   readonly reactors?: readonly Reactor[];
   readonly nextPageToken?: string;
+}
+
+export interface KeyedSendOptions extends SendOptions {
+  /** The key of the preview that the message replaces. */
+  readonly previewKey?: Key;
 }
 
 const TYPING_MS = 6_000;
@@ -69,6 +77,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   readonly #timelines = new Set<AttachedTimeline>();
   readonly #sendStates: SendStates;
   readonly #typingTimers = new Map<UserId, () => void>();
+  readonly #previews: LivePreviews;
   readonly #quotes: Quotes;
   readonly #receipts: MessageReceipts;
   /** This user's sends that have been accepted but are not in the log yet. We keep displaying them as is, to avoid flicker. */
@@ -81,7 +90,8 @@ export class LiveConversation implements Conversation, TimelineOwner {
     this.#watch = (by) => context.watch(this, by);
     this.draft = draft;
     draft.watchedBy(this.#watch);
-    this.typing = new Cell<readonly UserId[]>([], Object.is, this.#watch);
+    this.typing = new Cell<readonly UserId[]>([], isShallowEqual, this.#watch);
+    this.#previews = new LivePreviews(context.host, this.#watch, () => this.#publishTyping());
     this.#sendStates = new SendStates(this.#watch, () => context.me());
     this.#quotes = new Quotes(context, id, this.#watch, () => this.#refresh());
     this.#receipts = new MessageReceipts(context, id, {
@@ -95,6 +105,10 @@ export class LiveConversation implements Conversation, TimelineOwner {
       const info = buildInfo(this.id, this.#getLog(), this.#getInfoContext());
       return info.markedUnread ? withUnreadMark(info, context.markedUnread.find(id)) : info;
     }, this.#watch);
+  }
+
+  get previews(): Store<readonly MessagePreview[]> {
+    return this.#previews.store;
   }
 
   get context(): ViewContext {
@@ -146,7 +160,11 @@ export class LiveConversation implements Conversation, TimelineOwner {
     return this.#row ?? next;
   }
 
-  send(content: Content, options: SendOptions = {}, draft: SavedDraft = this.draft): MessageRef {
+  send(
+    content: Content,
+    options: KeyedSendOptions = {},
+    draft: SavedDraft = this.draft,
+  ): MessageRef {
     const root = content.threadRoot || undefined;
     // Clients that do not show threads display the root as a quote.
     const rootRef = root === undefined ? undefined : { sequence: root };
@@ -279,6 +297,11 @@ export class LiveConversation implements Conversation, TimelineOwner {
     this.#context.setTyping(this.id);
   }
 
+  async stopPreview({ key, sender }: Pick<MessagePreview, 'key' | 'sender'>): Promise<void> {
+    const request = { conversationId: this.id, userId: sender, clientMessageId: key };
+    await this.#context.callWhenReady('Messages.StopPreview', request);
+  }
+
   markRead(sequence: Sequence): void {
     this.#context.markRead(this.id, sequence);
     this.#clearMark();
@@ -344,6 +367,9 @@ export class LiveConversation implements Conversation, TimelineOwner {
     for (const timeline of this.#timelines)
       if (messages !== undefined && messages.size > 0) timeline.take(messages);
       else timeline.refresh();
+    // The rows are published first, so that the text never disappears in between.
+    for (const message of messages?.values() ?? []) this.#previews.replaceWith(message);
+    this.#previews.refreshQuotes(this.#quotes);
   }
 
   onReceipts(): void {
@@ -361,6 +387,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   /** Drops every copy of the conversation's content from memory. */
   erase(): void {
     this.#accepted.clear();
+    this.#previews.clear();
     this.#quotes.erase();
     this.members.erase();
     this.onErased(ALL_ROWS);
@@ -378,6 +405,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   #refresh(): void {
+    this.#previews.refreshQuotes(this.#quotes);
     for (const timeline of this.#timelines) timeline.refresh();
   }
 
@@ -411,20 +439,36 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   onTyping(user: UserId, isTyping: boolean): void {
-    const others = this.typing.get().filter((each) => each !== user);
     this.#typingTimers.get(user)?.();
     this.#typingTimers.delete(user);
     if (isTyping) {
       const stop = this.#context.host.after(TYPING_MS, () => this.onTyping(user, false));
       this.#typingTimers.set(user, stop);
-      this.typing.set([...others, user]);
-    } else if (others.length !== this.typing.get().length) this.typing.set(others);
+    }
+    this.#publishTyping();
+  }
+
+  onPreview(update: PreviewUpdate): void {
+    const { key, sender, quote } = update.preview;
+    // A message can overtake even the first update of its preview.
+    const isEnded = update.isEnded || this.#findRow(key)?.sender === sender;
+    // The server could forge the text and quote of an encrypted conversation.
+    const preview = this.info.get().encrypted
+      ? { ...update.preview, markdown: '', quote: undefined }
+      : { ...update.preview, quote: quote && this.#quotes.get(quote.sequence) };
+    this.#previews.apply({ ...update, preview, isEnded });
+  }
+
+  #publishTyping(): void {
+    const senders = this.previews.get().map(({ sender }) => sender);
+    this.typing.set([...new Set([...this.#typingTimers.keys(), ...senders])]);
   }
 
   stop(): void {
     for (const timeline of [...this.#timelines]) timeline.close();
     for (const stop of this.#typingTimers.values()) stop();
     this.#typingTimers.clear();
+    this.#previews.clear();
     this.#quotes.stop();
     this.draft.flush();
   }
@@ -478,12 +522,14 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   #enqueue(
     action: OutboxEntry['action'],
-    o: Pick<SendOptions, 'after' | 'files'> & { readonly draft?: SavedDraft | undefined },
+    o: Pick<KeyedSendOptions, 'after' | 'files' | 'previewKey'> & {
+      readonly draft?: SavedDraft | undefined;
+    },
   ): MessageRef {
     this.#assertOwner();
     const log = this.#getLog();
     const entry = {
-      key: newUuid(this.#context.host),
+      key: o.previewKey ?? newUuid(this.#context.host),
       conversationId: this.id,
       to: getRecipient(this.id, log),
       action: cloneJson(action),

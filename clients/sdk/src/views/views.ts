@@ -90,6 +90,8 @@ export class Views {
   /** Applies the outcome of a batch of pushes, pages and responses. */
   onSynced(outcome: SyncOutcome, messages: MessageBatch): void {
     const changed = messages.changed();
+    // Previews go first, because the same batch may also end them.
+    for (const each of outcome.previews ?? []) this.#find(each.conversationId)?.onPreview(each);
     for (const id of outcome.touched) this.#find(id)?.changed(changed.get(id));
     for (const { conversationId, span } of outcome.trimmed)
       this.#find(conversationId)?.onErased(span);

@@ -8,7 +8,7 @@ import { withUnreadMark } from '../views/marked-unread.ts';
 import { ThreadTimeline } from './thread-timeline.ts';
 
 /**
- * `timeline`, `draft`, `send`, `markRead`, `info.unread` and `info.readThrough` apply to the thread. Threads have no
+ * `timeline`, `draft`, `send`, `previews`, `markRead`, `info.unread` and `info.readThrough` apply to the thread. Threads have no
  * typing indicator. Everything else applies to the conversation.
  */
 export interface Thread extends Conversation {
@@ -34,6 +34,7 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
     summary: state.summary,
     info: deriveInfo(parent, root, state.summary),
     typing: new Cell<readonly UserId[]>([]),
+    previews: filterPreviews(parent, root),
     setTyping: () => undefined,
     markRead: (sequence) => {
       if (parent.context.mayWrite()) parent.context.markedUnread.clear(parent.id, root);
@@ -70,6 +71,17 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
       return typeof value === 'function' ? value.bind(parent) : value;
     },
   });
+}
+
+function filterPreviews({ previews }: Conversation, root: Sequence): Thread['previews'] {
+  const derived = new Derived(() => previews.get().filter(({ threadRoot }) => threadRoot === root));
+  return {
+    get: () => {
+      derived.invalidate();
+      return derived.get();
+    },
+    subscribe: (fn) => previews.subscribe(fn),
+  };
 }
 
 function deriveInfo(

@@ -1,0 +1,79 @@
+/** A preview is rendered as a message row with its message's key, so the message takes over the same DOM node. */
+import type { MessagePreview, MessageRow, Row } from '@parley/sdk';
+import { useClient, useStore } from '@parley/sdk/react';
+import { formatPreview } from '@parley/sdk/streaming';
+import { type MouseEvent, type ReactNode, useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { describeError } from '../text/reason-text.ts';
+import { useToast } from '../ui/toasts.tsx';
+import './preview-rows.css';
+
+const cache = new WeakMap<MessagePreview, MessageRow>();
+
+/** Skips a preview whose key already has a row. */
+export function appendPreviews(
+  rows: readonly Row[],
+  previews: readonly MessagePreview[],
+  me: string,
+): Row[] {
+  const all = [...rows];
+  for (const preview of previews) {
+    if (all.some(({ key }) => key === preview.key)) continue;
+    const row = cache.get(preview) ?? buildRow(preview, me);
+    cache.set(preview, row);
+    all.push(row);
+  }
+  return all;
+}
+
+function buildRow(
+  { markdown, quote, ...preview }: MessagePreview,
+  me: string,
+): MessageRow & { isPreview: true } {
+  return {
+    ...preview,
+    ...(quote && { quote }),
+    is: 'message',
+    isPreview: true,
+    timeMs: Date.now(),
+    mine: preview.sender === me,
+    content: { text: formatPreview(markdown) },
+    deleted: false,
+    edited: false,
+    reactions: [],
+  };
+}
+
+interface StopButtonProps {
+  readonly row: MessageRow;
+  readonly conversationId: string;
+  readonly focusComposer?: () => void;
+}
+
+/** Stays enabled after a press, because the sender may miss the request. */
+export function StopButton({ row, conversationId, focusComposer }: StopButtonProps): ReactNode {
+  const conversation = useClient().conversation(conversationId);
+  const { canSend } = useStore(conversation.info);
+  const showToast = useToast();
+  const [isStopping, setStopping] = useState(false);
+  const stop = ({ detail }: MouseEvent): void => {
+    // The button is about to disappear. After a tap, focusing the composer would open the keyboard.
+    if (detail === 0 || !matchMedia('(pointer: coarse)').matches) focusComposer?.();
+    setStopping(true);
+    conversation.stopPreview(row).catch((error: unknown) => {
+      setStopping(false);
+      showToast(describeError(error));
+    });
+  };
+  if (!canSend) return null;
+  return (
+    <button
+      type="button"
+      className="stop-preview"
+      title={strings.assistant.stop}
+      aria-label={strings.assistant.stop}
+      aria-busy={isStopping}
+      onClick={stop}
+    />
+  );
+}

@@ -1,0 +1,155 @@
+/** Sends a bot's text as a preview while it is written, and then as a message. */
+import type { Conversation } from '../conversation-interface.ts';
+import { convertPlainMarkdown } from '../markup/dialects.ts';
+import type { Accepted, MessageRef } from '../message-interface.ts';
+import { getRetryAfterMs, isPermanentError } from '../protocol/errors.ts';
+import type { MethodResponses } from '../protocol/methods.ts';
+import { isBlank } from '../protocol/text-cleanup.ts';
+import { newUuid } from '../protocol/uuid.ts';
+import type { KeyedSendOptions, LiveConversation } from '../views/conversation.ts';
+import type { ViewContext } from '../views/view-context.ts';
+import { findOpenFence } from './format-preview.ts';
+
+const UNITS_MAX = 8_000;
+const INTERVAL_MS_MIN = 200;
+/** The server ends a preview after 6 s without an update. */
+const HEARTBEAT_MS = 2_000;
+const HALF_CHARACTER = /[\ud800-\udbff]$/;
+/** Limits the line that reopens a code block in the next message, so that each message makes progress. */
+const FENCE_UNITS_MAX = 100;
+
+type TypingResponse = MethodResponses['Messages.SendTyping'];
+
+export interface StreamResult {
+  /** Empty if there was no text. A long text becomes several messages. */
+  readonly messages: readonly Accepted[];
+  /** True if a reader stopped the stream. The text so far was sent. */
+  readonly stopped: boolean;
+}
+
+/** Streams Markdown to a conversation or thread. If `tokens` throws, the preview is withdrawn and the call rejects. */
+export async function streamMessage(
+  conversation: Conversation,
+  tokens: AsyncIterable<string> | Iterable<string>,
+): Promise<StreamResult> {
+  let stopped = false;
+  let onStop: () => void;
+  const stopping = new Promise<void>((resolve) => (onStop = resolve));
+  const startPreview = (): OutgoingPreview =>
+    new OutgoingPreview(conversation, () => {
+      stopped = true;
+      onStop();
+    });
+  let preview = startPreview();
+  const sends: MessageRef[] = [];
+  const read = async (): Promise<void> => {
+    for await (const token of tokens) {
+      if (stopped) return;
+      let text = preview.markdown + token;
+      while (text.length > UNITS_MAX) {
+        [preview.markdown, text] = splitMarkdown(text);
+        sends.push(...preview.send());
+        preview = startPreview();
+      }
+      preview.markdown = text;
+    }
+  };
+  try {
+    await Promise.race([read(), stopping]);
+    sends.push(...preview.send());
+  } catch (error) {
+    preview.withdraw();
+    throw error;
+  }
+  return { stopped, messages: await Promise.all(sends.map(({ accepted }) => accepted)) };
+}
+
+/** Splits after a line or word if possible. An open code block continues in the rest. */
+function splitMarkdown(markdown: string): [first: string, rest: string] {
+  const fitting = markdown.slice(0, UNITS_MAX).replace(HALF_CHARACTER, '');
+  const breaks = ['\n', ' '].map((separator) => fitting.lastIndexOf(separator) + 1);
+  const first = fitting.slice(
+    0,
+    breaks.find((end) => end > UNITS_MAX / 2),
+  );
+  const lines = first.split('\n');
+  const opening = lines[findOpenFence(lines)?.line ?? -1]?.slice(0, FENCE_UNITS_MAX);
+  return [first, (opening ? `${opening}\n` : '') + markdown.slice(first.length)];
+}
+
+/** Has at most one update in flight. A failed update is not retried, because the next has the whole text. */
+class OutgoingPreview {
+  markdown = '';
+  readonly #conversation: Conversation;
+  readonly #context: ViewContext;
+  readonly #key: string;
+  readonly #onStop: () => void;
+  #reported = { markdown: '', atMs: Number.NEGATIVE_INFINITY };
+  #updating: Promise<void>;
+  #cancelTimer: (() => void) | undefined;
+  #isEnded = false;
+
+  constructor(conversation: Conversation, onStop: () => void) {
+    this.#conversation = conversation;
+    this.#context = (conversation as LiveConversation).context;
+    this.#key = newUuid(this.#context.host);
+    this.#onStop = onStop;
+    this.#updating = this.#update();
+  }
+
+  /** Sends nothing if the text is blank. */
+  send(): MessageRef[] {
+    const text = convertPlainMarkdown(this.markdown.replace(HALF_CHARACTER, ''));
+    if (isBlank(text.body)) {
+      this.withdraw();
+      return [];
+    }
+    this.#end();
+    const options: KeyedSendOptions = { previewKey: this.#key, keepDraft: true };
+    const sent = this.#conversation.send({ text }, options);
+    sent.accepted.catch(() => this.withdraw());
+    return [sent];
+  }
+
+  withdraw(): void {
+    this.#end();
+    // If this fails, the preview expires.
+    this.#updating.then(() => this.#call('stopped', '')).catch(() => undefined);
+  }
+
+  #end(): void {
+    this.#isEnded = true;
+    this.#cancelTimer?.();
+  }
+
+  async #update(): Promise<void> {
+    const { host } = this.#context;
+    const { encrypted, onServer } = this.#conversation.info.get();
+    // The server must not see the text of an encrypted conversation, and a new conversation may become one.
+    const markdown = encrypted || !onServer ? '' : this.markdown.replace(HALF_CHARACTER, '');
+    const atMs = host.monotonicMs();
+    let waitMs = INTERVAL_MS_MIN;
+    const isDue =
+      markdown !== this.#reported.markdown || atMs - this.#reported.atMs >= HEARTBEAT_MS;
+    try {
+      if (isDue && onServer) {
+        this.#reported = { markdown, atMs };
+        const { stopRequested, intervalMs = 0 } = await this.#call('typing', markdown);
+        if (stopRequested) this.#onStop();
+        waitMs = Math.max(waitMs, intervalMs);
+      }
+    } catch (error) {
+      // The server may have no previews. If the cause also prevents sending, the send reports it.
+      if (isPermanentError(error)) return;
+      waitMs = Math.max(HEARTBEAT_MS, getRetryAfterMs(error));
+    }
+    if (!this.#isEnded)
+      this.#cancelTimer = host.after(waitMs, () => void (this.#updating = this.#update()));
+  }
+
+  #call(state: 'typing' | 'stopped', markdown: string): Promise<TypingResponse> {
+    const { id: conversationId, threadRoot = 0 } = this.#conversation;
+    const request = { conversationId, clientMessageId: this.#key, threadRoot, state, markdown };
+    return this.#context.call<TypingResponse>('Messages.SendTyping', request);
+  }
+}
