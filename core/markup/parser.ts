@@ -31,6 +31,8 @@ export interface Syntax {
   readonly isMarkdown: boolean;
   /** If true, Markdown also accepts Slack's `~strike~` and `*bold*`. `***both***` stays bold and italic. */
   readonly hasSlackStyles?: boolean;
+  /** If true, a fence that starts a line follows CommonMark, and `**` also works beside full-width punctuation and Arabic prefixes. */
+  readonly isGenerated?: boolean;
   readonly tokenAt: (line: string, at: number) => Token | undefined;
   /** These three default to `out.write`. */
   readonly writePlain?: (text: string) => void;
@@ -99,7 +101,7 @@ export function writeMarkup(source: string, syntax: Syntax): void {
   let from = 0;
   const scans = { left: FULL_SCANS_MAX };
   for (let run = backticks.exec(source); run !== null; run = backticks.exec(source)) {
-    const block = scans.left > 0 ? codeBlockAt(source, run, syntax.isMarkdown, scans) : undefined;
+    const block = scans.left > 0 ? codeBlockAt(source, run, syntax, scans) : undefined;
     if (block === undefined) {
       const span = matchAt(CODE_SPAN, source, run.index);
       if (span !== undefined) backticks.lastIndex = run.index + span[0].length;
@@ -125,7 +127,12 @@ export function writeInline(line: string, syntax: Syntax): void {
 /** Returns the Markdown delimiters that more text on this line could close, outermost first. */
 export function findOpenDelimiters(line: string): DelimiterRun[] {
   const out: Output = { write: () => undefined, within: () => undefined };
-  const parser = new InlineParser(line, { out, isMarkdown: true, tokenAt: () => undefined });
+  const parser = new InlineParser(line, {
+    out,
+    isMarkdown: true,
+    isGenerated: true,
+    tokenAt: () => undefined,
+  });
   parser.write();
   return parser.openRuns;
 }
@@ -161,7 +168,7 @@ interface CodeBlock {
 function codeBlockAt(
   source: string,
   run: RegExpExecArray,
-  isMarkdown: boolean,
+  { isMarkdown, isGenerated }: Syntax,
   scans: { left: number },
 ): CodeBlock | undefined {
   const fence = run[0].trim();
@@ -171,6 +178,8 @@ function codeBlockAt(
     source.slice(Math.max(0, run.index - 20), run.index),
   )?.[1];
   const inside = run.index + run[0].length;
+  const info = isGenerated && indent !== undefined && matchAt(/[^\n`]*\n/y, source, inside);
+  if (info) return commonMarkBlockAt(source, info, indent + run[0], scans);
   const [head = '', word = ''] = matchAt(/[ \t]*(?:([\w#+]+)[ \t]*)?\n/y, source, inside) ?? [];
   const hasOwnLine = head !== '' && (word === '' || (isMarkdown && LANGUAGE.test(word)));
   if (isTilde && !hasOwnLine) return undefined;
@@ -191,6 +200,31 @@ function codeBlockAt(
     language: hasOwnLine ? word.toLowerCase() : '',
     before: hasOwnLine && indent === undefined ? '\n' : '',
     after: code !== content && matchAt(/[ \t]*\S/y, source, to) !== undefined ? '\n' : '',
+  };
+}
+
+/** `opening` is the fence with its indentation, which the code loses. `info` is the rest of that line. */
+function commonMarkBlockAt(
+  source: string,
+  info: RegExpExecArray,
+  opening: string,
+  scans: { left: number },
+): CodeBlock | undefined {
+  const fence = opening.trim();
+  const start = info.index + info[0].length;
+  const closing = findClosingFence(source.slice(start), fence, true, scans);
+  const end = closing === undefined ? source.length : start + closing.index;
+  const indent = new RegExp(`^[ \\t]{0,${opening.length - fence.length}}`, 'gm');
+  const code = source.slice(start, end).replace(indent, '').trimEnd();
+  if (code === '') return undefined;
+  const [word = ''] = info[0].trim().toLowerCase().split(/\s/, 1);
+  return {
+    from: info.index - opening.length,
+    to: end + (closing?.[0].length ?? 0),
+    code,
+    language: LANGUAGE.test(word) ? word : '',
+    before: '',
+    after: '',
   };
 }
 
@@ -343,7 +377,7 @@ class InlineParser {
     const run = { delimiters, isTriple, isEscaped, from, to: from + source.length };
     const isInMarkdown = delimiters === '~' ? hasSlackStyles : delimiters in MARKDOWN;
     const isKnown = isMarkdown ? isTriple || isInMarkdown : source in MRKDWN;
-    const { canOpen, canClose } = getFlanking(this.#line, run);
+    const { canOpen, canClose } = getFlanking(this.#line, run, this.#syntax);
     if (isKnown && canClose) while (run.delimiters !== '' && this.#close(run));
     const isUnused = run.delimiters === delimiters;
     this.#pieces.push(isUnused ? source : run.delimiters);
@@ -378,12 +412,19 @@ class InlineParser {
   }
 }
 
-function getFlanking(line: string, run: DelimiterRun): { canOpen: boolean; canClose: boolean } {
+function getFlanking(
+  line: string,
+  run: DelimiterRun,
+  { isGenerated }: Syntax,
+): { canOpen: boolean; canClose: boolean } {
   const before = line.slice(Math.max(0, run.from - 4), run.from);
   const after = line.slice(run.to, run.to + 2);
   const [left, right] = [before.slice(-1), after.charAt(0)];
+  const isUnspaced =
+    UNSPACED_SCRIPTS.test(left + right) ||
+    (isGenerated && /[\uff01-\uff60\p{sc=Arab}]/u.test(left + right));
   // Single delimiters require a word boundary in every script, so that 长*宽*高 is treated as multiplication.
-  const needsBoundary = run.delimiters.length === 1 || !UNSPACED_SCRIPTS.test(left + right);
+  const needsBoundary = run.delimiters.length === 1 || !isUnspaced;
   const isEmoticon = left === right && /[-^;']/.test(left);
   const isDrive = run.isEscaped && /\b[a-z]:$/i.test(before);
   return {

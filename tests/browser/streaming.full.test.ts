@@ -71,9 +71,11 @@ describe('a streamed answer in a browser', () => {
     await checkAccessibility(page, 'streamed answer');
     const bubble = await page.locator('.streaming .bubble').elementHandle();
     const box = await bubble?.boundingBox();
+    await page.getByRole('button', { name: 'Stop', exact: true }).focus();
     tokens.end();
     await page.locator('[data-live]', { hasText: 'Done.' }).waitFor();
     await getMessage(getChat(page), 'Done.').waitFor();
+    await page.locator('.row:focus').waitFor();
     assert.deepEqual(await bubble?.boundingBox(), box);
     assert.equal((await spoken.jsonValue()).length, 1);
   });

@@ -303,7 +303,8 @@ function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }):
       </span>
     );
   const card =
-    renderContent?.(row, client.conversation(conversationId)) ?? cards?.renderCard(row, isActive);
+    !isPreview(row) &&
+    (renderContent?.(row, client.conversation(conversationId)) ?? cards?.renderCard(row, isActive));
   if (card) return card;
   const { text, attachments = [] } = row.content ?? {};
   if (!text?.body && attachments.length > 0) return null;

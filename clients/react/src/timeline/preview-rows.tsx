@@ -2,7 +2,7 @@
 import type { MessagePreview, MessageRow, Row } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { formatPreview } from '@parley/sdk/streaming';
-import { type MouseEvent, type ReactNode, useState } from 'react';
+import { type MouseEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { describeError } from '../text/reason-text.ts';
 import { useToast } from '../ui/toasts.tsx';
@@ -56,6 +56,13 @@ export function StopButton({ row, conversationId, focusComposer }: StopButtonPro
   const { canSend } = useStore(conversation.info);
   const showToast = useToast();
   const [isStopping, setStopping] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    const node = button.current;
+    return () => {
+      if (node?.matches(':focus')) node.closest('article')?.focus({ preventScroll: true });
+    };
+  }, []);
   const stop = ({ detail }: MouseEvent): void => {
     // The button is about to disappear. After a tap, focusing the composer would open the keyboard.
     if (detail === 0 || !matchMedia('(pointer: coarse)').matches) focusComposer?.();
@@ -69,6 +76,7 @@ export function StopButton({ row, conversationId, focusComposer }: StopButtonPro
   return (
     <button
       type="button"
+      ref={button}
       className="stop-preview"
       title={strings.assistant.stop}
       aria-label={strings.assistant.stop}

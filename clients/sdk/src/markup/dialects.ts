@@ -52,7 +52,9 @@ export function convertMarkdown(source: string, names: NameResolver): FormattedT
 /** Converts a backend's or bot's Markdown. Mentions and emoji names stay text, because a language model may have written them. */
 export function convertPlainMarkdown(source: string): FormattedText {
   const names = { getUserName: () => undefined, emoji: { resolve: () => undefined } };
-  return convertMarkdown(source.trim(), names);
+  const out = new TextWriter();
+  new DialectWriter(out, names).markdown(source.trim(), { isGenerated: true });
+  return out.build();
 }
 
 export class DialectWriter {
@@ -74,15 +76,18 @@ export class DialectWriter {
     });
   }
 
-  markdown(source: string): void {
+  markdown(source: string, { isGenerated = false }: Pick<Syntax, 'isGenerated'> = {}): void {
     const out = this.#out;
     let codeEnd = -1;
     const syntax: Syntax = {
       out,
       isMarkdown: true,
+      isGenerated,
       tokenAt: (line, at) => this.#markdownTokenAt(line, at),
       writeUrl: (text) => this.#writeBareUrl(text),
       writeLine: (line, previous) => {
+        // Models put code in fences, and indent the paragraphs of a list item.
+        if (isGenerated) return false;
         const mayBeCode = previous.trim() === '' || codeEnd === out.length - 1;
         if (!mayBeCode || !/^(?: {4}|\t)\s*(?![-*+] |\d+\. )\S/.test(line)) return false;
         out.within({ type: 'code' }, () => out.write(line));

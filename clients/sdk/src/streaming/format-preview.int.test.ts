@@ -77,11 +77,23 @@ describe('unfinished Markdown', () => {
     ['Run\n```s', 'Run'],
     ['```sh\nls *.ts\n``', '```sh\nls *.ts\n```'],
     ['Sizes\n| A | B |\n| --', 'Sizes'],
-    ['a\n\n    x = *ptr', 'a\n\n    x = *ptr'],
     ['2 * 3 and snake_ca', '2 * 3 and snake_ca'],
   ] as const)
     it(`shows ${JSON.stringify(source)} as ${JSON.stringify(finished)}`, () => {
       assert.deepEqual(formatPreview(source), convertPlainMarkdown(finished));
+    });
+
+  for (const [source, body, types] of [
+    ['```env title="a"\nA=1', 'A=1', ['pre']],
+    ['~~~\nA=1', 'A=1', ['pre']],
+    ['1. Run\n   ```py\n   if a:\n     b\n   ```', '1. Run\nif a:\n  b', ['number', 'pre']],
+    ['1. Run\n\n    See **this**', '1. Run\n\n    See this', ['number', 'bold']],
+    ['**注意：**API', '注意：API', ['bold']],
+    ['و**نص**', 'ونص', ['bold']],
+  ] as const)
+    it(`formats a model’s ${JSON.stringify(source)} in the preview and the message`, () => {
+      for (const text of [formatPreview(source), convertPlainMarkdown(source)])
+        assert.deepEqual([text.body, text.entities?.map(({ type }) => type)], [body, types]);
     });
 
   it('creates no mentions and no script links', () => {

@@ -14,7 +14,7 @@ const CODE_OR_LINK = /(``?)[^`].*?\1|\[[^[\]]*\]\((?:[^()]|\([^()]*\))*\)/g;
 /** A backtick after a letter may be an apostrophe. */
 const OPEN_CODE = /(?<![`\p{sc=Latn}])``?(?!`)/u;
 const OPEN_LINK =
-  /!?\[[^[\]]{0,100}(?:\](?:\([^\s[]*(?: "[^"]*"?)?)?)?$|<(?:h|ht|htt|https?(?::[^\s<>]*)?)?$|(?<!\S)!$/;
+  /!?\[(?:[^[\]]{0,200}\]?|[^[\]]{0,1000}\]\([^\s[]*(?: "[^"]*"?)?)$|<(?:h|ht|htt|https?(?::[^\s<>]*)?)?$|(?<!\S)!$/;
 /** These characters may start formatting, or prevent a delimiter after them from closing. */
 const UNDECIDED = /[\s*_~`\\([{\ud800-\udbff]/;
 const ONLY_PUNCTUATION = /^[\s!-/:-@[-`{-~]*$/;
@@ -31,7 +31,7 @@ interface OpenFence {
 export function formatPreview(markdown: string): Text {
   const [source, closers] = closeMarkdown(normalizeLineEnds(markdown).trimStart());
   const closed = convertPlainMarkdown(source + closers);
-  // Delimiters that close nothing, as in indented code, must not be shown.
+  // Delimiters that close nothing must not be shown.
   const isClosed = getTrailingDelimiters(source).includes(getTrailingDelimiters(closed.body));
   return isClosed ? closed : convertPlainMarkdown(source);
 }

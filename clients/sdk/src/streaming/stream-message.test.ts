@@ -25,6 +25,7 @@ async function start(respond: () => ServerFrame = () => ({ result: {} }), isEncr
   };
   const tokens = new PassThrough({ objectMode: true });
   const result = streamMessage(chat, tokens);
+  await fixture.advance(0);
   const write = (token: string, ms = 300) => {
     tokens.write(token);
     return fixture.advance(ms);
@@ -44,7 +45,7 @@ describe('streamMessage', () => {
   it('sends changes and heartbeats, and then one formatted message with the same key', async () => {
     const { updates, write, finish } = await start();
     await write('**a');
-    await write('b**', 2_500);
+    await write('b\u001b**', 2_500);
     const [row, ...others] = await finish();
     assert.deepEqual(
       updates.map(({ markdown }) => markdown),
@@ -87,6 +88,18 @@ describe('streamMessage', () => {
     assert.ok(chat.info.get().encrypted);
     await write('secret', 2_500);
     assert.equal((await finish()).length, 1);
+    assert.deepEqual(
+      updates.map(({ markdown }) => markdown),
+      ['', ''],
+    );
+  });
+
+  it('also withholds the text if only the vault records the encryption', async () => {
+    const { chat, updates, write, finish } = await start(undefined, true);
+    const info = { ...chat.info.get(), encrypted: false };
+    chat.info.get = () => info;
+    await write('secret', 2_500);
+    await finish();
     assert.deepEqual(
       updates.map(({ markdown }) => markdown),
       ['', ''],

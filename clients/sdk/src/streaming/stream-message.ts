@@ -18,6 +18,8 @@ const HALF_CHARACTER = /[\ud800-\udbff]$/;
 /** Limits the line that reopens a code block in the next message, so that each message makes progress. */
 const FENCE_UNITS_MAX = 100;
 
+/** Model APIs also yield chunks without text. */
+type Token = string | null | undefined;
 type TypingResponse = MethodResponses['Messages.SendTyping'];
 
 export interface StreamResult {
@@ -30,7 +32,7 @@ export interface StreamResult {
 /** Streams Markdown to a conversation or thread. If `tokens` throws, the preview is withdrawn and the call rejects. */
 export async function streamMessage(
   conversation: Conversation,
-  tokens: AsyncIterable<string> | Iterable<string>,
+  tokens: AsyncIterable<Token> | Iterable<Token>,
 ): Promise<StreamResult> {
   let stopped = false;
   let onStop: () => void;
@@ -45,7 +47,8 @@ export async function streamMessage(
   const read = async (): Promise<void> => {
     for await (const token of tokens) {
       if (stopped) return;
-      let text = preview.markdown + token;
+      // The server would reject the whole answer for one control character.
+      let text = preview.markdown + (token ?? '').replace(/[^\P{Cc}\t\n]/gu, '');
       while (text.length > UNITS_MAX) {
         [preview.markdown, text] = splitMarkdown(text);
         sends.push(...preview.send());
@@ -123,10 +126,14 @@ class OutgoingPreview {
   }
 
   async #update(): Promise<void> {
-    const { host } = this.#context;
+    const { host, sealed } = this.#context;
+    // The vault can record encryption that the server does not report.
+    const isInVault = await sealed?.isEncrypted(this.#conversation.id).catch(() => true);
+    if (this.#isEnded) return;
     const { encrypted, onServer } = this.#conversation.info.get();
     // The server must not see the text of an encrypted conversation, and a new conversation may become one.
-    const markdown = encrypted || !onServer ? '' : this.markdown.replace(HALF_CHARACTER, '');
+    const markdown =
+      isInVault || encrypted || !onServer ? '' : this.markdown.replace(HALF_CHARACTER, '');
     const atMs = host.monotonicMs();
     let waitMs = INTERVAL_MS_MIN;
     const isDue =
