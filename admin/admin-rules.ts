@@ -157,6 +157,8 @@ const RULES: Rules = {
   resumeWebhook: writeRule('webhookId'),
   listWebhookDeliveries: readRule('webhookId'),
   replayWebhook: writeRule('webhookId', ['eventId']),
+  listConsumerGroups: readRule(),
+  removeConsumerGroup: writeRule('name'),
 
   tracePush: readRule('message'),
   testApplicationPush: writeRule('name'),

@@ -119,3 +119,13 @@ export function formatStorage({
   const limit = storageBytesMax === 0 ? '' : ` of ${formatSize(storageBytesMax)}`;
   return `${formatSize(storageUsedBytes)}${limit} used`;
 }
+
+/** Formats a duration in the most readable unit. */
+export function formatDuration(ms: number): string {
+  const whole = Math.max(0, ms);
+  if (whole < 1000) return `${whole} ms`;
+  if (whole < 120_000) return `${(whole / 1000).toFixed(1)} s`;
+  return whole < 7_200_000
+    ? `${Math.round(whole / 60_000)} min`
+    : `${Math.round(whole / 3_600_000)} h`;
+}

@@ -35,6 +35,7 @@ import { statusCommand } from './status-command.ts';
 import { tokenCommand } from './token-commands.ts';
 import { traceCommand } from './trace-command.ts';
 import { userCommand } from './user-commands.ts';
+import { consumerCommand } from './consumer-commands.ts';
 import { webhookCommand } from './webhook-commands.ts';
 
 type Run = (name: string, flags: readonly string[]) => Promise<void>;
@@ -116,6 +117,7 @@ export function createProgram(): Command {
     pushCommand(),
     traceCommand(),
     webhookCommand(),
+    consumerCommand(),
     importCommand(),
     exportCommand(),
   ];

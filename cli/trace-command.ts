@@ -7,7 +7,7 @@ import type {
   TraceMessageResponse,
 } from '../proto/gen/parley/admin/v1/trace_pb.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
-import { printOutput, printMessage, escapeControls } from './output.ts';
+import { formatDuration, printOutput, printMessage, escapeControls } from './output.ts';
 
 interface TraceOptions extends JsonOption {
   readonly user?: string;
@@ -88,14 +88,4 @@ function formatHops(
     const word = (WORDS[what] ?? what).padEnd(WORD_COLUMNS);
     return `  ${time}  ${later.padEnd(LATER_COLUMNS)} ${word}  ${where}`.trimEnd();
   });
-}
-
-/** Formats a duration in the most readable unit. */
-function formatDuration(ms: number): string {
-  const whole = Math.max(0, ms);
-  if (whole < 1000) return `${whole} ms`;
-  if (whole < 120_000) return `${(whole / 1000).toFixed(1)} s`;
-  return whole < 7_200_000
-    ? `${Math.round(whole / 60_000)} min`
-    : `${Math.round(whole / 3_600_000)} h`;
 }

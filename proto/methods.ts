@@ -138,6 +138,7 @@ export interface ClientMethods {
   'Topics.List': { request: events_events.ListTopicsRequest; response: events_events.ListTopicsResponse };
   'Topics.Read': { request: events_events.ReadTopicRequest; response: events_events.ReadTopicResponse };
   'Topics.Commit': { request: events_events.CommitTopicRequest; response: events_events.CommitTopicResponse };
+  'Topics.Renew': { request: events_events.RenewTopicRequest; response: events_events.RenewTopicResponse };
 }
 
 export interface ServerMethods {

@@ -128,16 +128,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     admission,
   });
   const server = new GrpcPort({
-    services: [
-      broker,
-      sessions,
-      createServerService(admission),
-      createTopicsService({
-        listTopics: (token) => options.topics.listTopics(token),
-        readTopic: (...args) => readUntilCanceled(options.topics, ...args),
-        commitTopic: (...args) => options.topics.commitTopic(...args),
-      }),
-    ],
+    services: [broker, sessions, createServerService(admission), serveTopics(options)],
     admission,
     isReady: async () => (await options.gateway()?.getState())?.notReady.length === 0,
     timers: REAL_TIMERS,
@@ -206,4 +197,13 @@ function loadCertificate({ config, log }: GrpcFrontendOptions): TlsCertificate |
 function redirectLibraryLog(log: Logger): void {
   const logDebug = (...words: unknown[]): void => log.debug('grpc', { cause: words.join(' ') });
   setLogger({ error: logDebug, info: logDebug, debug: logDebug });
+}
+
+function serveTopics({ topics }: GrpcFrontendOptions): ReturnType<typeof createTopicsService> {
+  return createTopicsService({
+    listTopics: (token) => topics.listTopics(token),
+    readTopic: (...args) => readUntilCanceled(topics, ...args),
+    commitTopic: (...args) => topics.commitTopic(...args),
+    renewTopic: (...args) => topics.renewTopic(...args),
+  });
 }

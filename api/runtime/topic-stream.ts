@@ -10,8 +10,15 @@ interface Page {
   readonly position: string;
 }
 
+interface StreamRead {
+  readonly after: string;
+  readonly waitMs: number;
+  /** The client has not accepted the previous page, so the call only keeps a member's share. */
+  readonly isBlocked?: boolean;
+}
+
 export async function* streamTopic<P extends Page>(
-  read: (from: { readonly after: string; readonly waitMs: number }) => Promise<P>,
+  read: (from: StreamRead) => Promise<P>,
   signal: AbortSignal,
 ): AsyncIterable<P> {
   let next = read({ after: '', waitMs: WAIT_MS });
@@ -24,6 +31,19 @@ export async function* streamTopic<P extends Page>(
     quietMs = page.events.length > 0 ? 0 : quietMs + WAIT_MS;
     if (quietMs > 0 && quietMs < QUIET_MS) continue;
     quietMs = 0;
-    yield page;
+    let isHolding = false;
+    const holding = setInterval(() => {
+      if (signal.aborted) return clearInterval(holding);
+      if (isHolding) return;
+      isHolding = true;
+      // The next read reports a lasting error.
+      const end = (): void => void (isHolding = false);
+      read({ after: page.position, waitMs: 0, isBlocked: true }).then(end, end);
+    }, WAIT_MS);
+    try {
+      yield page;
+    } finally {
+      clearInterval(holding);
+    }
   }
 }

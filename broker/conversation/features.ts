@@ -80,6 +80,8 @@ export const FEATURE_LEVEL = {
   signingKeyRotation: 11,
   /** Refresh tokens can have claims for a database outage. */
   outageRefresh: 11,
+  /** A consumer's stream loses its share without progress. An older node would not record a commit as progress. */
+  consumerProgress: 11,
   /** Notifications about expired sessions, which an older worker would drop. */
   expiryNotices: 11,
 } as const;

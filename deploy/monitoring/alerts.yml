@@ -125,6 +125,13 @@ groups:
         annotations:
           summary: "A webhook was paused after failing for a day"
           what_to_do: "Run `parley webhook list` to see the cause. Fix it, then run `parley webhook resume <webhook>`."
+      - alert: ParleyConsumerBehind
+        expr: max without (instance) (parley_consumer_lag_seconds) > 300
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The consumer group {{ $labels.group }} of {{ $labels.application }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}"
+          what_to_do: "Check that its consumers are running and committing, or add members. If the group is no longer used, find it with `parley consumer list` and run `parley consumer remove <name>`."
       - alert: ParleySearchBehind
         expr: parley_search_lag_seconds > 600
         for: 10m

@@ -8,6 +8,7 @@ import {
   TopicsService,
   type CommitTopicRequest,
   type ReadTopicRequest,
+  type RenewTopicRequest,
   type TopicEvent,
 } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import {
@@ -27,11 +28,12 @@ interface TopicsPort {
     signal: AbortSignal,
   ): Promise<{ readonly events: readonly Plain<TopicEvent>[]; readonly position: string }>;
   commitTopic(token: string, request: Plain<CommitTopicRequest>): Promise<void>;
+  renewTopic(token: string, request: Plain<RenewTopicRequest>): Promise<void>;
 }
 
 type EventStream = ServerWritableStream<Buffer, Uint8Array>;
 
-const { list, read, commit, subscribe } = TopicsService.method;
+const { list, read, commit, renew, subscribe } = TopicsService.method;
 
 export function createTopicsService(topics: TopicsPort): GrpcService {
   const handlers: GrpcService['handlers'] = {
@@ -49,6 +51,10 @@ export function createTopicsService(topics: TopicsPort): GrpcService {
     Commit: createUnaryHandler(async ({ metadata, request }) => {
       await topics.commitTopic(readToken(metadata), decodeRequest(getCodec(commit.input), request));
       return getCodec(commit.output).encode({});
+    }),
+    Renew: createUnaryHandler(async ({ metadata, request }) => {
+      await topics.renewTopic(readToken(metadata), decodeRequest(getCodec(renew.input), request));
+      return getCodec(renew.output).encode({});
     }),
     Subscribe: (stream: EventStream) => {
       writePages(topics, stream).catch((error: unknown) => {

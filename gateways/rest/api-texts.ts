@@ -167,6 +167,7 @@ Topics.List: Lists the event topics. The call requires a service token with the 
 Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
 Topics.Subscribe: Streams events as they occur. An empty response is sent every 20 s as a keepalive.
 Topics.Commit: Marks all events up to \`position\` as processed, so that they are not delivered again.
+Topics.Renew: Reports that a member is making progress with its events, so that it keeps its share without a commit.
 POST /signup: Access and refresh tokens
 POST /login: Access and refresh tokens
 POST /refresh-token: Access and refresh tokens
@@ -923,9 +924,10 @@ ReadTopicRequest.group: The consumer group name: 1 to 50 characters from a-z 0-9
 ReadTopicRequest.waitMs: How long to wait if no event is available, at most 25,000.
 ReadTopicRequest.after: Continues after this position from an earlier response, whether or not it was committed.
 ReadTopicRequest.from: Where a new group starts: \`earliest\` for the oldest retained event, otherwise the next new event.
-ReadTopicRequest.member: The name of one of several consumers that share the group's shards, in the same format as \`group\`. A member loses its share if it does not read for 7 s. Its reads wait at most 2 s.
+ReadTopicRequest.member: The name of one of several consumers that share the group's shards, in the same format as \`group\`. A member loses its share if it neither reads nor renews for 7 s. Its reads wait at most 2 s.
 ReadTopicResponse.position: The position after the last event. Commit it once you have processed the events.
 SubscribeTopicRequest.from: Same as in ReadTopicRequest.
+SubscribeTopicRequest.progressTimeoutMs: A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to 3,600,000. The default starts at 60,000, and grows after a late commit.
 SubscribeTopicResponse.position: The position after the last event. Commit it once you have processed the events.
 TopicEvent.eventId: A redelivered event has the same ID.
 TopicEvent.key: Identifies a conversation, user or file. Events with the same key are delivered in order.

@@ -347,6 +347,10 @@ export class IdentityGateway implements IdentityPort {
           request,
           context.signal,
         ),
+      'Topics.Renew': async (request, context) => {
+        await this.#requireExtraServices().renewTopic(requireServiceToken(context), request);
+        return {};
+      },
       'Topics.Commit': async (request, context) => {
         await this.#requireExtraServices().commitTopic(requireServiceToken(context), request);
         return {};

@@ -147,6 +147,7 @@ EXAMPLES = {
         "SignIn.ConfirmEmail": lambda f: {"ticket": "unknown", "code": "123456"},
         "SignIn.ResetPassword": lambda f: {"ticket": "unknown", "newPassword": PASSWORD},
         "Topics.Commit Topics.Read": lambda f: {"group": "test"},
+        "Topics.Renew": lambda f: {"group": "test", "member": "one"},
         "UserData.Put": lambda f: {"kind": "draft", "key": "example", "value": "Hello"},
         "Schedule.Create": lambda f: {"message": TEXT, "dueTimeMs": int(time.time() + 3600) * 1000},
         "Users.SetContact": lambda f: {"state": "friend"},

@@ -7,6 +7,7 @@ import type { LoggedAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.t
 import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';
 
 export const ACTION_TOPIC = 'action-events';
+export const PROGRESS_TIMEOUT_MS = { min: 1_000, default: 60_000, max: 3_600_000 } as const;
 
 /** An event belongs to the owner of its conversation or, if it has none, of its user. */
 export type EventOwner = ApplicationId | 'workspace';
@@ -48,8 +49,19 @@ export interface ReadOptions {
   readonly from?: string;
   /** The reader's name, if several readers share the group's shards. Use '' to read all shards. */
   readonly member?: string;
+  /** Defined only if the server reads for a stream. Use 0 for the default. */
+  readonly progressTimeoutMs?: number;
+  /** The stream is full. The call keeps the member's share, and returns no events. */
+  readonly isBlocked?: boolean;
   /** Ends the wait for events early. */
   readonly signal?: AbortSignal;
+}
+
+/** A place in a member's stream. */
+export interface StreamPage {
+  readonly streamId: string;
+  /** The number of pages with events so far. */
+  readonly page: number;
 }
 
 /** A group's progress in one shard of a topic. */
@@ -113,6 +125,10 @@ export interface TopicCalls {
   ): Promise<TopicPage>;
   /** Ends the wait of a read, unless the read has already returned. */
   cancelTopicRead(readId: string): Promise<void>;
+  renewTopic(
+    serviceToken: string,
+    busy: { readonly topic: string; readonly group: string; readonly member: string },
+  ): Promise<void>;
   commitTopic(
     serviceToken: string,
     done: { readonly topic: string; readonly group: string; readonly position: string },
@@ -123,6 +139,7 @@ export const STATUS_JOB: JobKind = {
   name: 'publishing status events',
   table: 'parley_events.groups',
 };
+export const LAG_JOB: JobKind = { name: 'measuring consumer lag', table: 'parley_events.groups' };
 export const KAFKA_JOB: JobKind = {
   name: 'copying events to Kafka',
   table: 'parley_consumers.positions',

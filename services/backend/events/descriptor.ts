@@ -1,8 +1,8 @@
 /** Event topics and their consumer groups. */
 import type { ServiceDescriptor } from '../../../platform/service/descriptor.ts';
-import { durable } from '../../../platform/service/tables.ts';
+import { durable, temporary } from '../../../platform/service/tables.ts';
 import { MIGRATIONS, SCHEMA } from './event-tables.ts';
-import { STATUS_JOB } from './contract.ts';
+import { LAG_JOB, STATUS_JOB } from './contract.ts';
 
 export const EVENTS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
@@ -10,8 +10,9 @@ export const EVENTS = {
     'parley_events.groups': durable('custom', 'integrations', 'noUserIds'),
     'parley_events.recorded': durable('custom', 'integrations', 'erasedByCode'),
     'parley_events.statuses': durable('keepNewest', 'integrations', 'erasedByCode'),
+    'parley_events.streams': temporary('noUserIds'),
   },
-  jobs: [STATUS_JOB],
+  jobs: [STATUS_JOB, LAG_JOB],
   pool: { poolMax: 3 },
   gatewayCalls: [
     'recordButtonPress',
@@ -20,8 +21,10 @@ export const EVENTS = {
     'readTopic',
     'cancelTopicRead',
     'commitTopic',
+    'renewTopic',
   ],
-  adminCalls: [],
+  adminCalls: ['listConsumerGroups', 'removeConsumerGroup'],
+  adminMessage: 'managing consumer groups requires a running gateway node',
   stopMs: Infinity,
   load: async () => (await import('./topic-service.ts')).ServiceTopics,
 } as const satisfies ServiceDescriptor;

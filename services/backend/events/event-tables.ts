@@ -2,7 +2,7 @@
  * The PostgreSQL tables for topics. They store each consumer group's progress under the group's name, along with any
  * events that do not come from a shard's log.
  */
-import type { Database } from '../../../platform/database/database.ts';
+import type { Database, Row } from '../../../platform/database/database.ts';
 import { migrate, type Migration } from '../../../platform/database/migrate.ts';
 import { readNumber, readText, readTime } from '../../../platform/database/rows.ts';
 import type { GroupPosition } from './contract.ts';
@@ -48,6 +48,24 @@ export const MIGRATIONS: readonly Migration[] = [
       alter table ${SCHEMA}.groups add column read_at timestamptz not null default now();`,
   },
   { number: 3, name: 'recorded-events', sql: RECORDED_SQL },
+  {
+    number: 4,
+    name: 'streams',
+    sql: `
+      create table ${SCHEMA}.streams (
+        name varchar(200) not null,
+        member varchar(50) not null,
+        stream_id varchar(36) not null,
+        timeout interval not null,
+        is_default boolean not null,
+        delivered bigint not null default 0,
+        committed bigint not null default 0,
+        has_committed boolean not null default false,
+        progress_at timestamptz not null default now(),
+        seen_at timestamptz not null default now(),
+        primary key (name, member)
+      );`,
+  },
 ];
 const DAY = "interval '1 day'";
 export const ACTIVE_GROUPS: string = `${SCHEMA}.groups where read_at > now() - 7 * ${DAY}`;
@@ -70,11 +88,22 @@ export class EventTables {
       const seen = `update ${SCHEMA}.groups set read_at = now() where name = $1`;
       await this.#database.query({ name: 'group_seen', text: seen }, [name]);
     }
-    return rows.map((row) => ({
-      shard: readNumber(row, 'shard'),
-      epoch: readNumber(row, 'epoch'),
-      position: readNumber(row, 'position'),
-    }));
+    return rows.map(toPosition);
+  }
+
+  /** Like `getPositions`, but does not count as a read by the group. */
+  async peekPositions(name: string): Promise<readonly GroupPosition[]> {
+    const text = `select shard, epoch, position from ${SCHEMA}.groups where name = $1`;
+    const query = { name: 'group_peek', text, isRead: true };
+    return (await this.#database.query(query, [name])).map(toPosition);
+  }
+
+  /** Returns the names of the groups that have read in the last week. */
+  async listActiveGroups(): Promise<readonly string[]> {
+    await this.prepare();
+    const text = `select name from ${ACTIVE_GROUPS} and shard = 0`;
+    const rows = await this.#database.query({ name: 'groups_active', text, isRead: true }, []);
+    return rows.map((row) => readText(row, 'name'));
   }
 
   /** Sets the group's starting positions. If this is called more than once, the first call wins. */
@@ -183,7 +212,8 @@ export class EventTables {
 
   async deleteExpired(): Promise<void> {
     await this.prepare();
-    const text = `delete from ${SCHEMA}.recorded where happened_at < now() - 7 * ${DAY}`;
+    const text = `with ended as (delete from ${SCHEMA}.streams where seen_at < now() - ${DAY})
+      delete from ${SCHEMA}.recorded where happened_at < now() - 7 * ${DAY}`;
     await this.#database.query({ name: 'recorded_drop', text }, []);
   }
 
@@ -210,4 +240,12 @@ export class EventTables {
     );
     return this.#prepared;
   }
+}
+
+function toPosition(row: Row): GroupPosition {
+  return {
+    shard: readNumber(row, 'shard'),
+    epoch: readNumber(row, 'epoch'),
+    position: readNumber(row, 'position'),
+  };
 }

@@ -1,26 +1,29 @@
 /**
- * Divides a group's shards fairly among its members. If a member is inactive for a few seconds, its shards are
- * reassigned to the other members.
+ * Divides a group's shards fairly among its members. If a member is inactive for a few seconds, or its stream makes
+ * no progress, its shards are reassigned to the other members.
  */
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
+import type { StreamPage } from './contract.ts';
+import type { MemberProgress } from './member-progress.ts';
 
 interface Member {
-  readonly lease: Pick<PositionStore, 'prepare' | 'acquire'>;
+  readonly lease: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
   shards: readonly number[];
   heldMs: number;
 }
 
 interface GroupMembersDependencies {
   readonly clock: Clock;
+  readonly progress: Pick<MemberProgress, 'shouldYield'>;
   /** Returns this member's leases on the group's shards. */
   readonly createLease: (
     group: string,
     member: string,
     shards: ShardCount,
-  ) => Pick<PositionStore, 'prepare' | 'acquire'>;
+  ) => Member['lease'];
 }
 
 const MEMBERS_MAX = 10_000;
@@ -35,9 +38,9 @@ export class GroupMembers {
   }
 
   /** Returns the shards that are currently assigned to this member. */
-  async getShards(group: string, member: string, shards: ShardCount): Promise<readonly number[]> {
+  async getShards(group: string, member: string, shards: ShardCount, stream?: StreamPage): Promise<readonly number[]> {
     const key = `${group} ${member}`;
-    const { clock, createLease } = this.#deps;
+    const { clock, progress, createLease } = this.#deps;
     let known = this.#members.get(key);
     if (known === undefined) {
       known = { lease: createLease(group, member, shards), shards: [], heldMs: -Infinity };
@@ -46,7 +49,9 @@ export class GroupMembers {
     this.#members.set(key, known);
     const nowMs = clock.monotonicMs();
     if (nowMs - known.heldMs < RENEW_MS) return known.shards;
-    const held = await known.lease.acquire();
+    const yields = stream !== undefined && (await progress.shouldYield(group, member, stream));
+    if (yields && known.shards.length > 0) await known.lease.release();
+    const held = yields ? [] : await known.lease.acquire();
     known.shards = held.map((one) => (typeof one === 'number' ? one : one.shard));
     known.heldMs = nowMs;
     return known.shards;

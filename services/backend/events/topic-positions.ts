@@ -8,7 +8,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { SLOT_COUNT } from '../../../core/ids.ts';
 import { BYTE_SHARDS_MAX, NARROW_SHARDS_MAX, SHARDS_MAX } from '../../../core/shard-count.ts';
-import type { EventSource, GroupPosition } from './contract.ts';
+import type { EventSource, GroupPosition, StreamPage } from './contract.ts';
 
 type Shards = Pick<EventSource, 'shards' | 'initialShards'>;
 type Item = readonly [shard: number, epoch: number, position: number, shards?: number];
@@ -34,13 +34,25 @@ export function encodePositions(
   return COMPRESSED_PREFIX + deflateRawSync(json).toString('base64url');
 }
 
+/** Appends a place in a member's stream. Version 0.5.0 accepts the result, because its decoder stops at the `=`. */
+export function joinPosition(list: string, { streamId, page }: StreamPage): string {
+  return `${list}=${streamId}.${page}`;
+}
+
+export function splitPosition(text: string): { readonly list: string; readonly stream?: StreamPage } {
+  const match = /=([\da-f-]{36})\.(\d{1,15})$/.exec(text);
+  if (match === null) return { list: text };
+  const [, streamId = '', page] = match;
+  return { list: text.slice(0, match.index), stream: { streamId, page: Number(page) } };
+}
+
 /** Returns the positions under the current shard count. */
 export function decodePositions(
   text: string,
   { shards, initialShards = shards }: Shards,
 ): readonly GroupPosition[] {
   const positions = new Map<number, GroupPosition>();
-  for (const [first, epoch, position, count = initialShards] of parseItems(text)) {
+  for (const [first, epoch, position, count = initialShards] of parseItems(splitPosition(text).list)) {
     if (count > shards) throw unknownSplitError();
     for (let shard = first; shard < shards; shard += count) {
       // Overlapping items would let a short position cause millions of steps.

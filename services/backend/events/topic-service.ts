@@ -10,6 +10,8 @@ import type { Audience, TopicCalls } from './contract.ts';
 import { selectEvents } from './event-audience.ts';
 import { ACTIVE_GROUPS, EventTables } from './event-tables.ts';
 import { GroupMembers } from './group-members.ts';
+import { GroupMonitor } from './group-monitor.ts';
+import { MemberProgress } from './member-progress.ts';
 import { LogSource } from './log-source.ts';
 import { RecordedSource, STATUS_TOPIC } from './recorded-source.ts';
 import { StatusRecorder } from './status-recorder.ts';
@@ -17,6 +19,9 @@ import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-scope.ts';
 import { LeaderPresenceBoard } from './leader-presence-board.ts';
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import type { MetricSample } from '../../../core/observe.ts';
+import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
@@ -27,12 +32,17 @@ interface ServiceTopicsOptions extends ServiceOptions, Omit<ActionEventsOptions,
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
 }
 
+const LEVEL_CHECK_MS = 10_000;
+
 export class ServiceTopics implements TopicCalls {
   readonly #options: ServiceTopicsOptions;
   readonly #actions: ActionEvents;
   readonly #groups: ApplicationGroups;
   readonly #recorder: StatusRecorder;
+  readonly #monitor: GroupMonitor;
   readonly #reads = new Map<string, AbortController>();
+  #isUpgraded = Promise.resolve(false);
+  #levelDueMs = -Infinity;
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
@@ -54,11 +64,14 @@ export class ServiceTopics implements TopicCalls {
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
     });
+    const progress = new MemberProgress({ database, tables, isSupported: () => this.#checkUpgrade() });
     this.topics = new Topics({
+      progress,
       tables,
       sources: [logs, new RecordedSource(tables, this.#actions)],
       select: (events, audience) => selectEvents(options, events, audience),
       members: new GroupMembers({
+        progress,
         clock: REAL_CLOCK,
         createLease: (group, member, count) =>
           new SharedPositions({
@@ -69,6 +82,12 @@ export class ServiceTopics implements TopicCalls {
           }),
       }),
       clock: REAL_CLOCK,
+    });
+    this.#monitor = new GroupMonitor({
+      ...options,
+      tables,
+      getTopics: (application, group) => this.#getTopics(application, group),
+      lease: new SharedPositions({ ...lease, consumer: 'consumer lag', worker, isCutOff, shards: 1 }),
     });
     this.#recorder = new StatusRecorder({
       tables,
@@ -83,13 +102,18 @@ export class ServiceTopics implements TopicCalls {
 
   start(): void {
     this.#recorder.start();
+    this.#monitor.job.start();
   }
 
   async stop(): Promise<void> {
-    await this.#recorder.stop();
+    await Promise.all([this.#recorder.stop(), this.#monitor.job.stop()]);
   }
 
-  readonly metrics = (): [] => [];
+  readonly metrics = (): readonly MetricSample[] => this.#monitor.metrics();
+
+  readonly listConsumerGroups: AdminHandlers['listConsumerGroups'] = (request) => this.#monitor.listGroups(request);
+
+  readonly removeConsumerGroup: AdminHandlers['removeConsumerGroup'] = (request) => this.#monitor.removeGroup(request);
 
   /** Deletes the consumer groups of a deleted application. */
   removeApplication(application: ApplicationId): Promise<void> {
@@ -122,15 +146,37 @@ export class ServiceTopics implements TopicCalls {
   commitTopic: TopicCalls['commitTopic'] = async (serviceToken, { topic, group, position }) =>
     (await this.#authorize(serviceToken, group)).commit(topic, group, position);
 
+  renewTopic: TopicCalls['renewTopic'] = async (serviceToken, { topic, group, member }) =>
+    (await this.#authorize(serviceToken, group)).renew(topic, group, member);
+
+  #checkUpgrade(): Promise<boolean> {
+    const { broker, clock } = this.#options;
+    if (clock.monotonicMs() < this.#levelDueMs) return this.#isUpgraded;
+    this.#levelDueMs = Infinity;
+    this.#isUpgraded = broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.consumerProgress).then(
+      () => true,
+      () => {
+        this.#levelDueMs = clock.monotonicMs() + LEVEL_CHECK_MS;
+        return false;
+      },
+    );
+    return this.#isUpgraded;
+  }
+
   /** Returns the topics with the token's events and groups. */
   async #authorize(serviceToken: string, group: string): Promise<Topics> {
-    const { identity, applications, isReservedGroup } = this.#options;
+    const { identity, applications } = this.#options;
     const { application } = await requireScope(identity, serviceToken, 'events:read');
     if ((await applications.find(application)) === undefined)
       throw new ParleyError(
         'TOKEN_INVALID',
         "the token's application was deleted: use another token",
       );
+    return this.#getTopics(application, group);
+  }
+
+  #getTopics(application: ApplicationId, group: string): Topics {
+    const { applications, isReservedGroup } = this.#options;
     const namespace = String(application);
     if (application !== BUILT_IN)
       return this.topics.withReader({

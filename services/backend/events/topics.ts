@@ -13,15 +13,19 @@ import type {
   ReadOptions,
   SourceEvent,
   SourcePage,
+  StreamPage,
   TopicEvent,
   TopicPage,
 } from './contract.ts';
 import type { EventTables } from './event-tables.ts';
 import type { GroupMembers } from './group-members.ts';
+import type { MemberProgress } from './member-progress.ts';
+import { readMemberStream } from './member-streams.ts';
 import {
   decodePositions,
   encodePositions,
   inheritPosition,
+  splitPosition,
   unknownSplitError,
 } from './topic-positions.ts';
 
@@ -29,6 +33,8 @@ interface TopicsDependencies {
   readonly tables: Pick<EventTables, 'getPositions' | 'save' | 'initPositions' | 'deleteGroup'>;
   readonly sources: readonly EventSource[];
   readonly members: Pick<GroupMembers, 'getShards'>;
+  /** Without it, a member keeps its share only by reading. */
+  readonly progress?: MemberProgress;
   readonly select: (
     events: readonly SourceEvent[],
     audience: Audience,
@@ -49,10 +55,13 @@ const DEFAULT_READER: TopicReader = {
   audience: (owner) => owner === 'workspace' || owner === BUILT_IN,
 };
 
+interface TrackedOptions extends ReadOptions {
+  readonly stream: StreamPage | undefined;
+}
+
 /** A read in progress. */
 interface ReadState {
   readonly topic: string;
-  readonly source: EventSource;
   readonly at: Map<number, GroupPosition>;
   readonly events: TopicEvent[];
 }
@@ -109,15 +118,24 @@ export class Topics {
     waitMs: number,
     options: ReadOptions = {},
   ): Promise<TopicPage> {
+    const { progress } = this.#deps;
+    const { after = '', member = '', progressTimeoutMs, isBlocked } = options;
+    const name = await this.#admit(topic, group, member);
+    const read = (stream?: StreamPage): Promise<TopicPage> => this.#read(topic, name, waitMs, { ...options, stream });
+    if (progress !== undefined && member !== '' && progressTimeoutMs !== undefined)
+      return readMemberStream(progress, name, options, read);
+    return isBlocked === true ? { events: [], position: after } : read();
+  }
+
+  async #read(topic: string, name: string, waitMs: number, options: TrackedOptions): Promise<TopicPage> {
     const { clock, tables } = this.#deps;
     const source = this.#getSource(topic);
-    const name = this.#toGroupKey(topic, group);
     const beganMs = clock.monotonicMs();
     const waitMsMax = options.member ? MEMBER_WAIT_MS_MAX : WAIT_MS_MAX;
     const untilMs = beganMs + Math.min(Math.max(0, waitMs), waitMsMax);
     const { shards } = source;
     const begun = await this.#loadPositions(name, source, options);
-    const reading = { topic, source, at: new Map(begun), events: [] };
+    const reading = { topic, at: new Map(begun), events: [] };
     for (let due = [...begun.keys()]; ; ) {
       due = await this.#readShards(reading, due).catch((error: unknown) => {
         // The broker rejects a query for conversations that a split has just separated.
@@ -126,7 +144,7 @@ export class Topics {
       });
       // After a split, a parent's position must not advance until its child has taken over that position.
       if (source.shards !== shards)
-        return this.read(topic, group, untilMs - clock.monotonicMs(), options);
+        return this.#read(topic, name, untilMs - clock.monotonicMs(), options);
       if (reading.events.length > 0 || options.signal?.aborted === true) break;
       const isLate = clock.monotonicMs() >= untilMs;
       if (due.length > 0 && (!isLate || clock.monotonicMs() < beganMs + SCAN_MS)) continue;
@@ -157,6 +175,21 @@ export class Topics {
     const positions = decodePositions(position, source);
     await this.#reader.admit?.(name, '');
     await this.#deps.tables.save(name, positions);
+    const { stream } = splitPosition(position);
+    if (stream !== undefined) await this.#deps.progress?.recordCommit(name, stream);
+  }
+
+  /** Lets a member that is still handling its events keep its share. */
+  async renew(topic: string, group: string, member: string): Promise<void> {
+    assertName(member, 'member');
+    const name = await this.#admit(topic, group, member);
+    await this.#deps.progress?.renew(name, member);
+  }
+
+  /** Returns this reader's events in the shard's next page. */
+  async readShard(topic: string, at: GroupPosition): Promise<SourcePage> {
+    const page = await this.#getSource(topic).read(topic, at);
+    return { ...page, events: await this.#deps.select(page.events, this.#reader.audience) };
   }
 
   /** Returns the position after the newest event. */
@@ -172,6 +205,15 @@ export class Topics {
   /** Removes a group that will not read the topic again. */
   async deleteGroup(topic: string, group: string): Promise<void> {
     await this.#deps.tables.deleteGroup(this.#toGroupKey(topic, group));
+  }
+
+  /** Validates the names, and returns the group's stored name. */
+  async #admit(topic: string, group: string, member: string): Promise<string> {
+    this.#getSource(topic);
+    const name = this.#toGroupKey(topic, group);
+    if (member !== '') assertName(member, 'member');
+    await this.#reader.admit?.(name, member);
+    return name;
   }
 
   #toGroupKey(topic: string, group: string): string {
@@ -190,17 +232,15 @@ export class Topics {
   async #loadPositions(
     name: string,
     source: EventSource,
-    { after = '', from = '', member = '' }: ReadOptions,
+    { after = '', from = '', member = '', stream }: TrackedOptions,
   ): Promise<ReadonlyMap<number, GroupPosition>> {
     if (from !== '' && from !== 'earliest')
       throw fieldError('from', 'from must be earliest or omitted');
     const { tables, members } = this.#deps;
     const given = after === '' ? [] : decodePositions(after, source);
     const all = Array.from({ length: source.shards }, (_, shard) => shard);
-    if (member !== '') assertName(member, 'member');
-    await this.#reader.admit?.(name, member);
     const own = new Set(
-      member === '' ? all : await members.getShards(name, member, () => source.shards),
+      member === '' ? all : await members.getShards(name, member, () => source.shards, stream),
     );
     let known = indexByShard(await tables.getPositions(name));
     if (known.size >= 2 * source.shards && source.initialShards !== undefined)
@@ -217,13 +257,16 @@ export class Topics {
       await tables.initPositions(name, begun);
       known = indexByShard(await tables.getPositions(name));
     }
-    for (const position of given) known.set(position.shard, position);
+    // Another member may have handled a shard while this member's stream was full.
+    for (const position of given)
+      if (stream === undefined || !isBehind(position, known.get(position.shard)))
+        known.set(position.shard, position);
     return new Map([...known].filter(([shard]) => own.has(shard)));
   }
 
   /** Reads these shards until there are enough events. Returns the shards that have more events. */
   async #readShards(
-    { topic, source, at, events }: ReadState,
+    { topic, at, events }: ReadState,
     due: readonly number[],
   ): Promise<number[]> {
     const count = Math.max(1, due.length);
@@ -240,10 +283,7 @@ export class Topics {
       const width = Math.floor((due.length - shards.length) * shareOfRead);
       const some = shards.splice(0, Math.min(max, Math.max(min, width)));
       const pages = await Promise.allSettled(
-        some.map(async (shard) => {
-          const page = await source.read(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 });
-          return { ...page, events: await this.#deps.select(page.events, this.#reader.audience) };
-        }),
+        some.map((shard) => this.readShard(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 })),
       );
       for (const page of pages) {
         if (page.status === 'rejected') {
@@ -273,6 +313,10 @@ function estimateBytes({ events }: SourcePage): number {
     for (const name in data) bytes += 6 + name.length + Buffer.byteLength(data[name] ?? '');
   }
   return bytes;
+}
+
+function isBehind({ epoch, position }: GroupPosition, other: GroupPosition | undefined): boolean {
+  return epoch === other?.epoch && position < other.position;
 }
 
 function indexByShard(positions: readonly GroupPosition[]): Map<number, GroupPosition> {

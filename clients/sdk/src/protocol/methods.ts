@@ -114,6 +114,7 @@ export interface MethodRequests {
   readonly 'Topics.List': ListTopicsRequestInput;
   readonly 'Topics.Read': ReadTopicRequestInput;
   readonly 'Topics.Commit': CommitTopicRequestInput;
+  readonly 'Topics.Renew': RenewTopicRequestInput;
 }
 
 type SetCommandsRequestInput = {
@@ -762,6 +763,12 @@ type CommitTopicRequestInput = {
   readonly position?: string | undefined;
 };
 
+type RenewTopicRequestInput = {
+  readonly topic?: string | undefined;
+  readonly group?: string | undefined;
+  readonly member?: string | undefined;
+};
+
 type BotCommandInput = {
   readonly name?: string | undefined;
   readonly description?: string | undefined;
@@ -1254,6 +1261,7 @@ export interface MethodResponses {
   readonly 'Topics.List': ListTopicsResponse;
   readonly 'Topics.Read': ReadTopicResponse;
   readonly 'Topics.Commit': CommitTopicResponse;
+  readonly 'Topics.Renew': RenewTopicResponse;
 }
 
 export type PressResponse = object;
@@ -1776,6 +1784,8 @@ export type ReadTopicResponse = {
 };
 
 export type CommitTopicResponse = object;
+
+export type RenewTopicResponse = object;
 
 export type TurnServer = {
   readonly urls?: readonly string[];

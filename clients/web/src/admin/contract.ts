@@ -74,6 +74,8 @@ export interface AdminResponses {
   readonly ResumeWebhook: ResumeWebhookResponse;
   readonly ListWebhookDeliveries: ListWebhookDeliveriesResponse;
   readonly ReplayWebhook: ReplayWebhookResponse;
+  readonly ListConsumerGroups: ListConsumerGroupsResponse;
+  readonly RemoveConsumerGroup: RemoveConsumerGroupResponse;
   readonly TracePush: TracePushResponse;
   readonly TestApplicationPush: TestApplicationPushResponse;
   readonly FindDevices: FindDevicesResponse;
@@ -531,6 +533,13 @@ export type ListWebhookDeliveriesResponse = {
 export type ReplayWebhookResponse = {
   readonly deliveries?: number;
 };
+
+export type ListConsumerGroupsResponse = {
+  readonly groups?: readonly ConsumerGroup[];
+  readonly hasMore?: boolean;
+};
+
+export type RemoveConsumerGroupResponse = object;
 
 export type TracePushResponse = {
   readonly deliveries?: readonly PushDelivery[];
@@ -1129,6 +1138,15 @@ export type WebhookDelivery = {
   readonly answer?: string;
 };
 
+export type ConsumerGroup = {
+  readonly name?: string;
+  readonly application?: string;
+  readonly topic?: string;
+  readonly group?: string;
+  readonly lagMs?: number;
+  readonly incomplete?: boolean;
+};
+
 export type PushDelivery = {
   readonly userId: string;
   readonly userName?: string;
@@ -1612,6 +1630,8 @@ export interface AdminRequests {
   readonly ResumeWebhook: ResumeWebhookRequestInput;
   readonly ListWebhookDeliveries: ListWebhookDeliveriesRequestInput;
   readonly ReplayWebhook: ReplayWebhookRequestInput;
+  readonly ListConsumerGroups: ListConsumerGroupsRequestInput;
+  readonly RemoveConsumerGroup: RemoveConsumerGroupRequestInput;
   readonly TracePush: TracePushRequestInput;
   readonly TestApplicationPush: TestApplicationPushRequestInput;
   readonly FindDevices: FindDevicesRequestInput;
@@ -2000,6 +2020,15 @@ type ReplayWebhookRequestInput = {
   readonly webhookId?: string | undefined;
   readonly eventId?: string | undefined;
   readonly sinceTimeMs?: number | undefined;
+};
+
+type ListConsumerGroupsRequestInput = {
+  readonly limit?: number | undefined;
+  readonly after?: string | undefined;
+};
+
+type RemoveConsumerGroupRequestInput = {
+  readonly name?: string | undefined;
 };
 
 type TracePushRequestInput = {

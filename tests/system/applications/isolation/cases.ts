@@ -216,6 +216,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Topics.List': [{}],
     'Topics.Read': [{ topic, group: 'read', from: 'earliest' }],
     'Topics.Subscribe': [{ topic, group: 'subscribe', from: 'earliest' }],
+    'Topics.Renew': [{ topic, group: 'read', member: 'one' }],
     'Topics.Commit': [{ topic, group: 'commit', position: own.position }],
     'Broker.Publish': [
       { as: own.agentId, send: { to: own.conversationId, body: agentFile } },

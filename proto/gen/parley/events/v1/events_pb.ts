@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/events/v1/events.proto.
  */
 export const file_parley_events_v1_events: GenFile = /*@__PURE__*/
-  fileDesc("Ch1wYXJsZXkvZXZlbnRzL3YxL2V2ZW50cy5wcm90bxIQcGFybGV5LmV2ZW50cy52MSITChFMaXN0VG9waWNzUmVxdWVzdCIkChJMaXN0VG9waWNzUmVzcG9uc2USDgoGdG9waWNzGAEgAygJIm4KEFJlYWRUb3BpY1JlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDwoHd2FpdF9tcxgDIAEoAxINCgVhZnRlchgEIAEoCRIMCgRmcm9tGAUgASgJEg4KBm1lbWJlchgGIAEoCSJTChFSZWFkVG9waWNSZXNwb25zZRIsCgZldmVudHMYASADKAsyHC5wYXJsZXkuZXZlbnRzLnYxLlRvcGljRXZlbnQSEAoIcG9zaXRpb24YAiABKAkiUwoVU3Vic2NyaWJlVG9waWNSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEg0KBWdyb3VwGAIgASgJEgwKBGZyb20YAyABKAkSDgoGbWVtYmVyGAQgASgJIlgKFlN1YnNjcmliZVRvcGljUmVzcG9uc2USLAoGZXZlbnRzGAEgAygLMhwucGFybGV5LmV2ZW50cy52MS5Ub3BpY0V2ZW50EhAKCHBvc2l0aW9uGAIgASgJIrwBCgpUb3BpY0V2ZW50EhAKCGV2ZW50X2lkGAEgASgJEg0KBXRvcGljGAIgASgJEgwKBHR5cGUYAyABKAkSCwoDa2V5GAQgASgJEg8KB3RpbWVfbXMYBSABKAMSNAoEZGF0YRgGIAMoCzImLnBhcmxleS5ldmVudHMudjEuVG9waWNFdmVudC5EYXRhRW50cnkaKwoJRGF0YUVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiRAoSQ29tbWl0VG9waWNSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEg0KBWdyb3VwGAIgASgJEhAKCHBvc2l0aW9uGAMgASgJIhUKE0NvbW1pdFRvcGljUmVzcG9uc2Uy0gMKDVRvcGljc1NlcnZpY2USawoETGlzdBIjLnBhcmxleS5ldmVudHMudjEuTGlzdFRvcGljc1JlcXVlc3QaJC5wYXJsZXkuZXZlbnRzLnYxLkxpc3RUb3BpY3NSZXNwb25zZSIYkAIBkrUYEQoDR0VUEgovdjEvZXZlbnRzEnEKBFJlYWQSIi5wYXJsZXkuZXZlbnRzLnYxLlJlYWRUb3BpY1JlcXVlc3QaIy5wYXJsZXkuZXZlbnRzLnYxLlJlYWRUb3BpY1Jlc3BvbnNlIiCQAgGStRgZCgNHRVQSEi92MS9ldmVudHMve3RvcGljfRJgCglTdWJzY3JpYmUSJy5wYXJsZXkuZXZlbnRzLnYxLlN1YnNjcmliZVRvcGljUmVxdWVzdBooLnBhcmxleS5ldmVudHMudjEuU3Vic2NyaWJlVG9waWNSZXNwb25zZTABEn8KBkNvbW1pdBIkLnBhcmxleS5ldmVudHMudjEuQ29tbWl0VG9waWNSZXF1ZXN0GiUucGFybGV5LmV2ZW50cy52MS5Db21taXRUb3BpY1Jlc3BvbnNlIiiStRgkCgRQT1NUEhkvdjEvZXZlbnRzL3t0b3BpY306Y29tbWl0GMwBYgZwcm90bzM", [file_parley_v1_options]);
+  fileDesc("Ch1wYXJsZXkvZXZlbnRzL3YxL2V2ZW50cy5wcm90bxIQcGFybGV5LmV2ZW50cy52MSITChFMaXN0VG9waWNzUmVxdWVzdCIkChJMaXN0VG9waWNzUmVzcG9uc2USDgoGdG9waWNzGAEgAygJIm4KEFJlYWRUb3BpY1JlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDwoHd2FpdF9tcxgDIAEoAxINCgVhZnRlchgEIAEoCRIMCgRmcm9tGAUgASgJEg4KBm1lbWJlchgGIAEoCSJTChFSZWFkVG9waWNSZXNwb25zZRIsCgZldmVudHMYASADKAsyHC5wYXJsZXkuZXZlbnRzLnYxLlRvcGljRXZlbnQSEAoIcG9zaXRpb24YAiABKAkicAoVU3Vic2NyaWJlVG9waWNSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEg0KBWdyb3VwGAIgASgJEgwKBGZyb20YAyABKAkSDgoGbWVtYmVyGAQgASgJEhsKE3Byb2dyZXNzX3RpbWVvdXRfbXMYBSABKAMiWAoWU3Vic2NyaWJlVG9waWNSZXNwb25zZRIsCgZldmVudHMYASADKAsyHC5wYXJsZXkuZXZlbnRzLnYxLlRvcGljRXZlbnQSEAoIcG9zaXRpb24YAiABKAkivAEKClRvcGljRXZlbnQSEAoIZXZlbnRfaWQYASABKAkSDQoFdG9waWMYAiABKAkSDAoEdHlwZRgDIAEoCRILCgNrZXkYBCABKAkSDwoHdGltZV9tcxgFIAEoAxI0CgRkYXRhGAYgAygLMiYucGFybGV5LmV2ZW50cy52MS5Ub3BpY0V2ZW50LkRhdGFFbnRyeRorCglEYXRhRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJEChJDb21taXRUb3BpY1JlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSEAoIcG9zaXRpb24YAyABKAkiFQoTQ29tbWl0VG9waWNSZXNwb25zZSJBChFSZW5ld1RvcGljUmVxdWVzdBINCgV0b3BpYxgBIAEoCRINCgVncm91cBgCIAEoCRIOCgZtZW1iZXIYAyABKAkiFAoSUmVuZXdUb3BpY1Jlc3BvbnNlMs8ECg1Ub3BpY3NTZXJ2aWNlEmsKBExpc3QSIy5wYXJsZXkuZXZlbnRzLnYxLkxpc3RUb3BpY3NSZXF1ZXN0GiQucGFybGV5LmV2ZW50cy52MS5MaXN0VG9waWNzUmVzcG9uc2UiGJACAZK1GBEKA0dFVBIKL3YxL2V2ZW50cxJxCgRSZWFkEiIucGFybGV5LmV2ZW50cy52MS5SZWFkVG9waWNSZXF1ZXN0GiMucGFybGV5LmV2ZW50cy52MS5SZWFkVG9waWNSZXNwb25zZSIgkAIBkrUYGQoDR0VUEhIvdjEvZXZlbnRzL3t0b3BpY30SYAoJU3Vic2NyaWJlEicucGFybGV5LmV2ZW50cy52MS5TdWJzY3JpYmVUb3BpY1JlcXVlc3QaKC5wYXJsZXkuZXZlbnRzLnYxLlN1YnNjcmliZVRvcGljUmVzcG9uc2UwARJ/CgZDb21taXQSJC5wYXJsZXkuZXZlbnRzLnYxLkNvbW1pdFRvcGljUmVxdWVzdBolLnBhcmxleS5ldmVudHMudjEuQ29tbWl0VG9waWNSZXNwb25zZSIokrUYJAoEUE9TVBIZL3YxL2V2ZW50cy97dG9waWN9OmNvbW1pdBjMARJ7CgVSZW5ldxIjLnBhcmxleS5ldmVudHMudjEuUmVuZXdUb3BpY1JlcXVlc3QaJC5wYXJsZXkuZXZlbnRzLnYxLlJlbmV3VG9waWNSZXNwb25zZSInkrUYIwoEUE9TVBIYL3YxL2V2ZW50cy97dG9waWN9OnJlbmV3GMwBYgZwcm90bzM", [file_parley_v1_options]);
 
 /**
  * @generated from message parley.events.v1.ListTopicsRequest
@@ -85,7 +85,7 @@ export type ReadTopicRequest = Message<"parley.events.v1.ReadTopicRequest"> & {
 
   /**
    * The name of one of several consumers that share the group's shards, in the same format as `group`. A member loses
-   * its share if it does not read for 7 s. Its reads wait at most 2 s.
+   * its share if it neither reads nor renews for 7 s. Its reads wait at most 2 s.
    *
    * @generated from field: string member = 6;
    */
@@ -148,6 +148,14 @@ export type SubscribeTopicRequest = Message<"parley.events.v1.SubscribeTopicRequ
    * @generated from field: string member = 4;
    */
   member: string;
+
+  /**
+   * A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to
+   * 3,600,000. The default starts at 60,000, and grows after a late commit.
+   *
+   * @generated from field: int64 progress_timeout_ms = 5;
+   */
+  progressTimeoutMs: bigint;
 };
 
 /**
@@ -268,6 +276,46 @@ export const CommitTopicResponseSchema: GenMessage<CommitTopicResponse> = /*@__P
   messageDesc(file_parley_events_v1_events, 8);
 
 /**
+ * @generated from message parley.events.v1.RenewTopicRequest
+ */
+export type RenewTopicRequest = Message<"parley.events.v1.RenewTopicRequest"> & {
+  /**
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * @generated from field: string group = 2;
+   */
+  group: string;
+
+  /**
+   * @generated from field: string member = 3;
+   */
+  member: string;
+};
+
+/**
+ * Describes the message parley.events.v1.RenewTopicRequest.
+ * Use `create(RenewTopicRequestSchema)` to create a new message.
+ */
+export const RenewTopicRequestSchema: GenMessage<RenewTopicRequest> = /*@__PURE__*/
+  messageDesc(file_parley_events_v1_events, 9);
+
+/**
+ * @generated from message parley.events.v1.RenewTopicResponse
+ */
+export type RenewTopicResponse = Message<"parley.events.v1.RenewTopicResponse"> & {
+};
+
+/**
+ * Describes the message parley.events.v1.RenewTopicResponse.
+ * Use `create(RenewTopicResponseSchema)` to create a new message.
+ */
+export const RenewTopicResponseSchema: GenMessage<RenewTopicResponse> = /*@__PURE__*/
+  messageDesc(file_parley_events_v1_events, 10);
+
+/**
  * Event streams for your own services.
  *
  * @generated from service parley.events.v1.TopicsService
@@ -360,6 +408,24 @@ export const TopicsService: GenService<{
     methodKind: "unary";
     input: typeof CommitTopicRequestSchema;
     output: typeof CommitTopicResponseSchema;
+  },
+  /**
+   * Reports that a member is making progress with its events, so that it
+   * [keeps its share](docs/build/webhooks-and-events.md#multiple-consumers) without a commit.
+   *
+   * ```http
+   * POST /v1/events/message-events:renew
+   * { "group": "archive", "member": "replica-1" }
+   *
+   * 204
+   * ```
+   *
+   * @generated from rpc parley.events.v1.TopicsService.Renew
+   */
+  renew: {
+    methodKind: "unary";
+    input: typeof RenewTopicRequestSchema;
+    output: typeof RenewTopicResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_parley_events_v1_events, 0);

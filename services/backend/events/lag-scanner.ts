@@ -1,0 +1,59 @@
+/**
+ * Measures a group's lag as the age of its oldest uncommitted event. A difference of positions would not do, because
+ * most log entries are not events of the group's topic and application.
+ */
+import { BoundedMap } from '../../../core/bounded-map.ts';
+import type { Clock } from '../../../core/clock.ts';
+import type { GroupPosition, SourcePage } from './contract.ts';
+
+export interface Lag {
+  readonly lagMs: number;
+  /** True if a shard was unavailable or the time ran out, so that the lag may be higher. */
+  readonly incomplete: boolean;
+}
+
+type ReadPage = (at: GroupPosition) => Promise<SourcePage>;
+
+const SCAN_MS = 1_000;
+const SHARDS_AT_ONCE = 8;
+const CURSORS_MAX = 50_000;
+
+export class LagScanner {
+  readonly #clock: Clock;
+  /** For each group and shard, there are no events between the committed position `from` and `to`. */
+  readonly #cursors = new BoundedMap<string, { from: GroupPosition; to: GroupPosition; scannedMs: number; hasEvents: boolean }>(CURSORS_MAX);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  async measure(group: string, committed: readonly GroupPosition[], read: ReadPage): Promise<Lag> {
+    const clock = this.#clock;
+    const untilMs = clock.monotonicMs() + SCAN_MS;
+    const due = committed
+      .map((from) => {
+        const known = this.#cursors.get(`${group} ${from.shard}`);
+        if (known?.from.epoch === from.epoch && known.from.position === from.position) return known;
+        return { from, to: from, scannedMs: known?.scannedMs ?? -1, hasEvents: false };
+      })
+      // In case the time runs out, stuck shards come first, and the others take turns.
+      .toSorted((a, b) => +b.hasEvents - +a.hasEvents || a.scannedMs - b.scannedMs);
+    let lagMs = 0;
+    let hasFailed = false;
+    while (due.length > 0 && clock.monotonicMs() < untilMs) {
+      const scans = due.splice(0, SHARDS_AT_ONCE).map(async (cursor) => {
+        cursor.scannedMs = clock.monotonicMs();
+        this.#cursors.set(`${group} ${cursor.from.shard}`, cursor);
+        const { events, next, hasMore } = await read(cursor.to);
+        const [oldest] = events;
+        cursor.hasEvents = oldest !== undefined;
+        if (oldest === undefined) {
+          cursor.to = next;
+          if (hasMore) due.push(cursor);
+        } else if (oldest.timeMs > 0) lagMs = Math.max(lagMs, clock.nowMs() - oldest.timeMs);
+      });
+      if ((await Promise.allSettled(scans)).some(({ status }) => status === 'rejected')) hasFailed = true;
+    }
+    return { lagMs, incomplete: hasFailed || due.length > 0 };
+  }
+}
