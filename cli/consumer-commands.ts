@@ -21,9 +21,14 @@ function listCommand(): Command {
     );
     printResult(options, groups, () => {
       if (groups.length === 0) return printMessage('No consumer groups found.');
-      printTable(['name', 'lag'], groups.map(({ name, lagMs, incomplete }) => [name, formatLag(lagMs, incomplete)]));
+      printTable(
+        ['name', 'lag'],
+        groups.map(({ name, lagMs, incomplete }) => [name, formatLag(lagMs, incomplete)]),
+      );
       if (groups.some(({ incomplete }) => incomplete))
-        printMessage('Some shards could not be checked in time. Run the command again to continue.');
+        printMessage(
+          'Some shards could not be checked in time. Run the command again to continue.',
+        );
     });
   });
 }

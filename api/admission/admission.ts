@@ -246,7 +246,8 @@ export class Admission {
       if (policy.rate === 'none') this.count(peer, `denied ${toRateKey(peer.token)}`);
       throw error;
     }
-    if (rule?.applications === 'allowed')
+    // A rejected renewal would cause a redelivery. The work budget still limits renewals.
+    if (rule?.applications === 'allowed' && rule.name !== 'Topics.Renew')
       await this.#options.countApplication(application, {
         isTyping: rule.name === 'Server.SendTyping',
       });

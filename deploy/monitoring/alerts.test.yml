@@ -70,7 +70,10 @@ tests:
           values: "5000000x180",
         }
       - { series: 'parley_search_lag_seconds{instance="a:8080",job="parley"}', values: "310x180" }
-      - { series: 'parley_consumer_lag_seconds{instance="a:8080",job="parley",application="shop",topic="message-events",group="agent"}', values: "300x180" }
+      - {
+          series: 'parley_consumer_lag_seconds{instance="a:8080",job="parley",application="shop",topic="message-events",group="agent"}',
+          values: "300x180",
+        }
     promql_expr_test:
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 180m
@@ -269,7 +272,10 @@ tests:
   - name: ParleyConsumerBehind
     interval: 1m
     input_series:
-      - { series: 'parley_consumer_lag_seconds{instance="a:8080",job="parley",application="shop",topic="message-events",group="agent"}', values: "301x60" }
+      - {
+          series: 'parley_consumer_lag_seconds{instance="a:8080",job="parley",application="shop",topic="message-events",group="agent"}',
+          values: "301x60",
+        }
     promql_expr_test:
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 55m

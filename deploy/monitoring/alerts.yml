@@ -126,7 +126,7 @@ groups:
           summary: "A webhook was paused after failing for a day"
           what_to_do: "Run `parley webhook list` to see the cause. Fix it, then run `parley webhook resume <webhook>`."
       - alert: ParleyConsumerBehind
-        expr: max without (instance) (parley_consumer_lag_seconds) > 300
+        expr: max without (instance) (max_over_time(parley_consumer_lag_seconds[3m])) > 300
         for: 10m
         labels: { severity: ticket }
         annotations:

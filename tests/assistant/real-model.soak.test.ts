@@ -6,6 +6,10 @@ import { suggestReplies, summarize, type Client } from '@parley/sdk';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { listAnswers, startExampleAgent } from '../agents/example-agent.ts';
+import { ApplicationsFixture } from '../system/applications/fixture.ts';
+import { openReader } from '../system/preview-reader.ts';
+import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { AssistantUser } from './assistant-user.ts';
 
@@ -19,13 +23,14 @@ describe('the assistant with a real model (R244)', () => {
   const server = new ServerUnderTest();
   const sent: number[] = [];
   let llama: ChildProcess | undefined;
+  let url = '';
   let ana: AssistantUser;
   let client: Client;
   let conversationId: string;
 
   before(async () => {
     const port = await findFreePort();
-    const url = `http://127.0.0.1:${port}`;
+    url = `http://127.0.0.1:${port}`;
     const flags = `--host 127.0.0.1 --port ${port} --ctx-size 512 --parallel 1 --threads 1 --temp 0 --api-key key`;
     llama = spawn(
       'llama-server',
@@ -77,6 +82,31 @@ describe('the assistant with a real model (R244)', () => {
     // These messages fit in Parley's input limit, but not in the context window.
     for (let i = 0; i < 20; i++) await ana.post(conversationId, MESSAGES.join(' '));
     assert.equal((await summarize(client, { conversationId })).inputTruncated, true);
+  });
+
+  it('streams an answer from the example of the agent guide', async () => {
+    const fixture = new ApplicationsFixture(server, await createServiceToken(server, 'admin'));
+    const app = await fixture.createApplication('helpdesk');
+    const agent = await startExampleAgent(app, server.url, `${url}/v1`, 'key');
+    try {
+      const user = await app.signIn('ana');
+      const text = 'Name the capital of France, and describe it in five sentences.';
+      const sent = await app.backend.call('POST messages', {
+        sender: 'ana',
+        recipient: 'agent',
+        text,
+      });
+      const id = String(sent['conversationId']);
+      const reader = await openReader(server.url, user.accessToken, id);
+      const getAnswer = async () => (await listAnswers(app, `parley:${id}/messages`))[0];
+      const { body } = await waitFor(getAnswer, 'the answer', { timeoutMs: 300_000 });
+      process.stdout.write(`${JSON.stringify(body)}\n`);
+      assert.match(body, /Paris/);
+      assert.doesNotMatch(body, /Sorry, something/);
+      assert.ok(reader.listTyping().some(({ preview }) => preview?.markdown));
+    } finally {
+      agent.kill('SIGKILL');
+    }
   });
 
   it('reports that the model is down', async () => {

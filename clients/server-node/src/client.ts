@@ -5,6 +5,12 @@ import { downloadPlaintext } from './files.ts';
 import type { Input, Output } from './messages.ts';
 import { createPager, type Pager } from './paging.ts';
 import { type CallOptions, callWithRetries, type ParleyOptions } from './retries.ts';
+import {
+  MessageStream,
+  type StreamRequest,
+  type StreamResult,
+  type TokenSource,
+} from './stream-message.ts';
 
 type Methods = typeof ServerService.method;
 
@@ -30,6 +36,8 @@ export interface Parley extends Calls {
     request: RequestOf<'getFile'>,
     options?: CallOptions,
   ) => Promise<Uint8Array>;
+  /** Shows Markdown tokens to readers as they arrive, and then stores them as a message. */
+  readonly streamMessage: (request: StreamRequest, tokens: TokenSource) => Promise<StreamResult>;
   readonly iterateUsers: Iterate<'listUsers', 'users'>;
   readonly iterateConversations: Iterate<'listConversations', 'conversations'>;
   readonly iterateMembers: Iterate<'listMembers', 'members'>;
@@ -60,6 +68,7 @@ export function createParley(client: ParleyOptions): Parley {
     ...calls,
     downloadFile: async (request, options) =>
       downloadPlaintext(client, await calls.getFile(request, options), options),
+    streamMessage: (request, tokens) => new MessageStream(client, request).run(tokens),
     iterateUsers: iterate(calls.listUsers, (page) => page.users),
     iterateConversations: iterate(calls.listConversations, (page) => page.conversations),
     iterateMembers: iterate(calls.listMembers, (page) => page.members),

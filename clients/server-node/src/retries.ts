@@ -31,6 +31,7 @@ interface ItemResult {
 export const TIMEOUT_MS = 30_000;
 /** The server remembers a message's key for ten minutes, so a much later retry could store a duplicate. */
 const TIMEOUT_MS_MAX = 300_000;
+const ONCE_TIMEOUT_MS = 3_000;
 const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 2_000;
 /** HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished. */
@@ -85,6 +86,22 @@ export async function callWithRetries(
       await sleep(delayMs, signal);
     }
   }
+}
+
+/** Makes one short attempt, for a periodic call that the next one supersedes. */
+export async function callOnce(
+  client: ParleyOptions,
+  method: DescMethod,
+  request: object,
+): Promise<object> {
+  return sendRequest(parseEndpoint(client.url, client.token), {
+    method,
+    body: encodeRequest(method.input, request),
+    idempotencyKey: crypto.randomUUID(),
+    timeoutMs: ONCE_TIMEOUT_MS,
+    silenceMs: ONCE_TIMEOUT_MS,
+    signal: undefined,
+  });
 }
 
 /** Keeps the successes of earlier attempts, because an item with `ifMatch` fails when its batch is repeated. */

@@ -19,11 +19,7 @@ interface GroupMembersDependencies {
   readonly clock: Clock;
   readonly progress: Pick<MemberProgress, 'shouldYield'>;
   /** Returns this member's leases on the group's shards. */
-  readonly createLease: (
-    group: string,
-    member: string,
-    shards: ShardCount,
-  ) => Member['lease'];
+  readonly createLease: (group: string, member: string, shards: ShardCount) => Member['lease'];
 }
 
 const MEMBERS_MAX = 10_000;
@@ -38,7 +34,12 @@ export class GroupMembers {
   }
 
   /** Returns the shards that are currently assigned to this member. */
-  async getShards(group: string, member: string, shards: ShardCount, stream?: StreamPage): Promise<readonly number[]> {
+  async getShards(
+    group: string,
+    member: string,
+    shards: ShardCount,
+    stream?: StreamPage,
+  ): Promise<readonly number[]> {
     const key = `${group} ${member}`;
     const { clock, progress, createLease } = this.#deps;
     let known = this.#members.get(key);

@@ -75,7 +75,10 @@ export class GroupMonitor {
   readonly removeGroup: AdminHandlers['removeConsumerGroup'] = async ({ name }) => {
     const found = (await this.#list()).find((one) => one.name === name);
     if (found === undefined)
-      throw fieldError('name', 'there is no consumer group with this name: run "consumer list" to see the names');
+      throw fieldError(
+        'name',
+        'there is no consumer group with this name: run "consumer list" to see the names',
+      );
     await this.#options.tables.deleteGroup(found.storedName);
     return {};
   };
@@ -97,7 +100,9 @@ export class GroupMonitor {
   async #measure({ storedName, applicationId, topic, group }: ConsumerGroup): Promise<Lag> {
     const { tables, getTopics } = this.#options;
     const topics = getTopics(applicationId, group);
-    return this.#scanner.measure(storedName, await tables.peekPositions(storedName), (at) => topics.readShard(topic, at));
+    return this.#scanner.measure(storedName, await tables.peekPositions(storedName), (at) =>
+      topics.readShard(topic, at),
+    );
   }
 
   async #runTurn(): Promise<Wait> {
@@ -112,7 +117,12 @@ export class GroupMonitor {
       this.#samples = [];
       return ROUND_MS;
     }
-    this.#samples = await renewWhile(timers, RENEW_MS, () => lease.renew(), () => this.#sample(groups));
+    this.#samples = await renewWhile(
+      timers,
+      RENEW_MS,
+      () => lease.renew(),
+      () => this.#sample(groups),
+    );
     const endMs = clock.monotonicMs();
     this.#dueMs = endMs + Math.max(ROUND_MS, REST_FACTOR * (endMs - startMs));
     return 0;
@@ -126,13 +136,17 @@ export class GroupMonitor {
   }
 
   async #sample(groups: readonly ConsumerGroup[]): Promise<readonly MetricSample[]> {
-    const help = "The age of a consumer group's oldest uncommitted event. One node reports it, for the 1,000 groups with the most lag.";
+    const help =
+      "The age of a consumer group's oldest uncommitted event. One node reports it, for the 1,000 groups with the most lag.";
     const samples: MetricSample[] = [];
     for (const one of groups) {
       if (this.job.isStopped) break;
       const { application, topic, group } = one;
       const { lagMs } = await this.#measure(one);
-      samples.push({ ...gauge('parley_consumer_lag_seconds', help, lagMs / 1000), labels: { application, topic, group } });
+      samples.push({
+        ...gauge('parley_consumer_lag_seconds', help, lagMs / 1000),
+        labels: { application, topic, group },
+      });
       this.job.recordProgress();
     }
     return samples.toSorted((a, b) => b.value - a.value).slice(0, SERIES_MAX);

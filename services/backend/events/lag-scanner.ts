@@ -21,7 +21,10 @@ const CURSORS_MAX = 50_000;
 export class LagScanner {
   readonly #clock: Clock;
   /** For each group and shard, there are no events between the committed position `from` and `to`. */
-  readonly #cursors = new BoundedMap<string, { from: GroupPosition; to: GroupPosition; scannedMs: number; hasEvents: boolean }>(CURSORS_MAX);
+  readonly #cursors = new BoundedMap<
+    string,
+    { from: GroupPosition; to: GroupPosition; scannedMs: number; hasEvents: boolean }
+  >(CURSORS_MAX);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -52,7 +55,8 @@ export class LagScanner {
           if (hasMore) due.push(cursor);
         } else if (oldest.timeMs > 0) lagMs = Math.max(lagMs, clock.nowMs() - oldest.timeMs);
       });
-      if ((await Promise.allSettled(scans)).some(({ status }) => status === 'rejected')) hasFailed = true;
+      if ((await Promise.allSettled(scans)).some(({ status }) => status === 'rejected'))
+        hasFailed = true;
     }
     return { lagMs, incomplete: hasFailed || due.length > 0 };
   }

@@ -125,7 +125,8 @@ export class MemberProgress {
   ): Promise<readonly Row[]> {
     const { database, tables } = this.#options;
     await tables.prepare();
-    if (!this.#isPrepared) await migrate(database, consumers.MIGRATIONS, undefined, consumers.SCHEMA);
+    if (!this.#isPrepared)
+      await migrate(database, consumers.MIGRATIONS, undefined, consumers.SCHEMA);
     this.#isPrepared = true;
     return database.query({ name, text }, values);
   }

@@ -1,6 +1,11 @@
 /** Reads for the streams of group members, and numbers their pages so that a commit identifies its member. */
 import { fieldError } from '../../../core/errors.ts';
-import { PROGRESS_TIMEOUT_MS, type ReadOptions, type StreamPage, type TopicPage } from './contract.ts';
+import {
+  PROGRESS_TIMEOUT_MS,
+  type ReadOptions,
+  type StreamPage,
+  type TopicPage,
+} from './contract.ts';
 import type { MemberProgress } from './member-progress.ts';
 import { joinPosition, splitPosition } from './topic-positions.ts';
 
@@ -12,7 +17,10 @@ export async function readMemberStream(
 ): Promise<TopicPage> {
   const { min, max } = PROGRESS_TIMEOUT_MS;
   if (progressTimeoutMs !== 0 && (progressTimeoutMs < min || progressTimeoutMs > max))
-    throw fieldError('progressTimeoutMs', `progressTimeoutMs must be from ${min} to ${max}, or omitted`);
+    throw fieldError(
+      'progressTimeoutMs',
+      `progressTimeoutMs must be from ${min} to ${max}, or omitted`,
+    );
   let { stream } = splitPosition(after);
   if (isBlocked === true) {
     if (stream !== undefined) await progress.holdShare(group, member, stream);

@@ -39,7 +39,10 @@ export function joinPosition(list: string, { streamId, page }: StreamPage): stri
   return `${list}=${streamId}.${page}`;
 }
 
-export function splitPosition(text: string): { readonly list: string; readonly stream?: StreamPage } {
+export function splitPosition(text: string): {
+  readonly list: string;
+  readonly stream?: StreamPage;
+} {
   const match = /=([\da-f-]{36})\.(\d{1,15})$/.exec(text);
   if (match === null) return { list: text };
   const [, streamId = '', page] = match;
@@ -52,7 +55,9 @@ export function decodePositions(
   { shards, initialShards = shards }: Shards,
 ): readonly GroupPosition[] {
   const positions = new Map<number, GroupPosition>();
-  for (const [first, epoch, position, count = initialShards] of parseItems(splitPosition(text).list)) {
+  for (const [first, epoch, position, count = initialShards] of parseItems(
+    splitPosition(text).list,
+  )) {
     if (count > shards) throw unknownSplitError();
     for (let shard = first; shard < shards; shard += count) {
       // Overlapping items would let a short position cause millions of steps.

@@ -64,7 +64,11 @@ export class ServiceTopics implements TopicCalls {
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
     });
-    const progress = new MemberProgress({ database, tables, isSupported: () => this.#checkUpgrade() });
+    const progress = new MemberProgress({
+      database,
+      tables,
+      isSupported: () => this.#checkUpgrade(),
+    });
     this.topics = new Topics({
       progress,
       tables,
@@ -87,7 +91,13 @@ export class ServiceTopics implements TopicCalls {
       ...options,
       tables,
       getTopics: (application, group) => this.#getTopics(application, group),
-      lease: new SharedPositions({ ...lease, consumer: 'consumer lag', worker, isCutOff, shards: 1 }),
+      lease: new SharedPositions({
+        ...lease,
+        consumer: 'consumer lag',
+        worker,
+        isCutOff,
+        shards: 1,
+      }),
     });
     this.#recorder = new StatusRecorder({
       tables,
@@ -111,9 +121,11 @@ export class ServiceTopics implements TopicCalls {
 
   readonly metrics = (): readonly MetricSample[] => this.#monitor.metrics();
 
-  readonly listConsumerGroups: AdminHandlers['listConsumerGroups'] = (request) => this.#monitor.listGroups(request);
+  readonly listConsumerGroups: AdminHandlers['listConsumerGroups'] = (request) =>
+    this.#monitor.listGroups(request);
 
-  readonly removeConsumerGroup: AdminHandlers['removeConsumerGroup'] = (request) => this.#monitor.removeGroup(request);
+  readonly removeConsumerGroup: AdminHandlers['removeConsumerGroup'] = (request) =>
+    this.#monitor.removeGroup(request);
 
   /** Deletes the consumer groups of a deleted application. */
   removeApplication(application: ApplicationId): Promise<void> {

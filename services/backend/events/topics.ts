@@ -121,13 +121,19 @@ export class Topics {
     const { progress } = this.#deps;
     const { after = '', member = '', progressTimeoutMs, isBlocked } = options;
     const name = await this.#admit(topic, group, member);
-    const read = (stream?: StreamPage): Promise<TopicPage> => this.#read(topic, name, waitMs, { ...options, stream });
+    const read = (stream?: StreamPage): Promise<TopicPage> =>
+      this.#read(topic, name, waitMs, { ...options, stream });
     if (progress !== undefined && member !== '' && progressTimeoutMs !== undefined)
       return readMemberStream(progress, name, options, read);
     return isBlocked === true ? { events: [], position: after } : read();
   }
 
-  async #read(topic: string, name: string, waitMs: number, options: TrackedOptions): Promise<TopicPage> {
+  async #read(
+    topic: string,
+    name: string,
+    waitMs: number,
+    options: TrackedOptions,
+  ): Promise<TopicPage> {
     const { clock, tables } = this.#deps;
     const source = this.#getSource(topic);
     const beganMs = clock.monotonicMs();
@@ -265,10 +271,7 @@ export class Topics {
   }
 
   /** Reads these shards until there are enough events. Returns the shards that have more events. */
-  async #readShards(
-    { topic, at, events }: ReadState,
-    due: readonly number[],
-  ): Promise<number[]> {
+  async #readShards({ topic, at, events }: ReadState, due: readonly number[]): Promise<number[]> {
     const count = Math.max(1, due.length);
     const first = ((this.#rotation.next++ % count) * ROTATION_STEP) % count;
     const shards = [...due.slice(first), ...due.slice(0, first)];
@@ -283,7 +286,9 @@ export class Topics {
       const width = Math.floor((due.length - shards.length) * shareOfRead);
       const some = shards.splice(0, Math.min(max, Math.max(min, width)));
       const pages = await Promise.allSettled(
-        some.map((shard) => this.readShard(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 })),
+        some.map((shard) =>
+          this.readShard(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 }),
+        ),
       );
       for (const page of pages) {
         if (page.status === 'rejected') {

@@ -27,10 +27,13 @@ const AUTH = `from types import SimpleNamespace
 def get_signed_in_user(request): return SimpleNamespace(id="dora", name="Dora")
 `;
 
-export async function installLibraries(cwd: string): Promise<Library[]> {
+export async function installLibraries(
+  cwd: string,
+  releases: readonly Release[] = RELEASES_WITH_LIBRARIES,
+): Promise<Library[]> {
   const [tarball, wheel] = await Promise.all([packTarball(cwd), buildWheel(cwd)]);
   const libraries: Library[] = [];
-  for (const release of [undefined, ...RELEASES_WITH_LIBRARIES])
+  for (const release of [undefined, ...releases])
     libraries.push(
       await installNode(
         cwd,

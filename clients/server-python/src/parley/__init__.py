@@ -5,6 +5,7 @@ import pkgutil
 from ._client import Parley, Tokens
 from ._errors import BatchError, BatchFailure, ParleyError
 from ._methods import Pager
+from ._stream_message import StreamResult
 from ._webhooks import verify_send_hook, verify_webhook
 from .events.v1.events_pb2 import TopicEvent as Event
 
@@ -18,6 +19,7 @@ __all__ = [
     "Pager",
     "Parley",
     "ParleyError",
+    "StreamResult",
     "Tokens",
     "verify_send_hook",
     "verify_webhook",

@@ -1,15 +1,17 @@
 import copy
 import dataclasses
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TypedDict
 
 from ._errors import ParleyError
 from ._events import consume_events
 from ._methods import BaseClient, define_iterator, define_method
+from ._progress import PROGRESS_TIMEOUT
 from ._retries import Caller
+from ._stream_message import MessageStream, StreamResult
 from ._transport import Transport
-from .client.v1.messages_pb2 import Commit
+from .client.v1.messages_pb2 import Commit, SendTypingResponse
 from .events.v1.events_pb2 import ReadTopicRequest, TopicEvent
 from .server.v1 import server_pb2 as pb
 from .v1 import types_pb2
@@ -75,6 +77,29 @@ class Parley(BaseClient):
             )
         return self._caller.transport.download(url, self._caller.timeout)
 
+    def stream_message(
+        self,
+        tokens: Iterable[str | None],
+        *,
+        conversation: str = "",
+        recipient: str = "",
+        sender: str = "",
+        thread_root: int = 0,
+        idempotency_key: str = "",
+    ) -> StreamResult:
+        """Shows Markdown tokens to readers as they arrive, and then stores them as a message.
+
+        Use the question's `event_id` as the key, so that replicas store one answer and tokens count as progress.
+        """
+        try:
+            target = pb.SendTypingRequest(
+                conversation=conversation, recipient=recipient, sender=sender, thread_root=thread_root
+            )
+        except (TypeError, ValueError) as error:
+            advice = "pass an int for thread_root, and strings for the other fields"
+            raise ParleyError("BAD_FIELD", f"the request is invalid ({error}); {advice}") from error
+        return MessageStream(self._caller, target, idempotency_key).run(tokens)
+
     def consume_events(
         self,
         handle_event: Callable[[TopicEvent], object],
@@ -84,15 +109,17 @@ class Parley(BaseClient):
         from_earliest: bool = False,
         member: str = "",
         stop: threading.Event | None = None,
+        progress_timeout: float = PROGRESS_TIMEOUT,
     ) -> None:
         """Passes each event to `handle_event` at least once and in order, until `stop` is set.
 
         If the handler raises an exception, so does this method, and the group's next consumer receives the uncommitted
-        events again. Give each process that shares a `group` its own `member` name.
+        events again. Give each process that shares a `group` its own `member` name. A member loses its share if it
+        neither finishes an event nor streams a token for `progress_timeout` seconds.
         """
         request = ReadTopicRequest(topic=topic, group=group, member=member)
         setattr(request, "from", "earliest" if from_earliest else "")
-        consume_events(self._caller, request, handle_event, stop or threading.Event())
+        consume_events(self._caller, request, handle_event, stop or threading.Event(), progress_timeout)
 
     get_application = define_method(pb.GetApplicationRequest, pb.Application)
     update_application = define_method(pb.UpdateApplicationRequest, pb.Application)
@@ -119,6 +146,7 @@ class Parley(BaseClient):
     upsert_members = define_method(pb.UpsertMembersRequest, pb.BatchResponse)
     remove_members = define_method(pb.RemoveMembersRequest, pb.BatchResponse)
     send_message = define_method(pb.SendMessageRequest, Commit)
+    send_typing = define_method(pb.SendTypingRequest, SendTypingResponse)
     batch_send_messages = define_method(pb.BatchSendMessagesRequest, pb.BatchSendMessagesResponse)
     search_messages = define_method(pb.SearchMessagesRequest, pb.SearchMessagesResponse)
     list_messages = define_method(pb.ListMessagesRequest, pb.ListMessagesResponse)

@@ -19,6 +19,7 @@ Response = TypeVar("Response", bound=Message)
 
 # The server remembers a message's key for ten minutes, so a much later retry could store a duplicate.
 _TIMEOUT_MAX = 300
+_ONCE_TIMEOUT = 3
 _BACKOFF_MIN = 0.1
 BACKOFF_MAX = 2.0
 # HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished.
@@ -46,6 +47,11 @@ class Caller:
             raise ParleyError(
                 "BAD_OPTION", "idempotency_key must be 1 to 255 printable ASCII characters, without outer spaces"
             )
+
+    def call_once(self, path: str, request: Message, response_type: type[Response]) -> Response:
+        """Makes one short attempt, for a periodic call that the next one supersedes."""
+        body, key = request.SerializeToString(), str(uuid.uuid4())
+        return response_type.FromString(self.transport.send(path, body, key, _ONCE_TIMEOUT, _ONCE_TIMEOUT))
 
     def call(self, path: str, request: Message, response_type: type[Response]) -> Response:
         body = request.SerializeToString()
