@@ -131,6 +131,12 @@ describe('admission', () => {
             [bot.token, expect(rule.sendOnlyBots), bot.userId],
           ];
         case 'services':
+          if (rule.name === 'Topics.Renew')
+            return [
+              [user.token, expect(false), user.userId],
+              ['pst_chat', 'SCOPE_REQUIRED', `denied ${toRateKey('pst_chat')}`],
+              [scoped, expect(true)],
+            ];
           return [
             ['pst_unknown', 'TOKEN_INVALID'],
             [user.token, expect(false), user.userId],

@@ -235,7 +235,10 @@ export class Admission {
       isCharged: application !== BUILT_IN && rule?.handler !== 'server-api',
       ...(signal && { signal }),
     };
-    if (policy.rate !== 'none') this.count(peer, toRateKey(peer.token));
+    // A rejected renewal would cause a redelivery. An application's work budget still limits renewals.
+    const isRenewal = policy.name === 'Topics.Renew';
+    const isExempt = policy.rate === 'none' || isRenewal;
+    if (!isExempt) this.count(peer, toRateKey(peer.token));
     try {
       if (rule !== undefined) await this.#services.authorize(rule, peer, admitted);
       if (rule !== undefined) authorizeApplicationToken(rule, application);
@@ -243,11 +246,10 @@ export class Admission {
         authorizeCall(rule.name, undefined, this.#users.context);
       if (policy.authorize !== undefined) await policy.authorize(admitted);
     } catch (error) {
-      if (policy.rate === 'none') this.count(peer, `denied ${toRateKey(peer.token)}`);
+      if (isExempt) this.count(peer, `denied ${toRateKey(peer.token)}`);
       throw error;
     }
-    // A rejected renewal would cause a redelivery. The work budget still limits renewals.
-    if (rule?.applications === 'allowed' && rule.name !== 'Topics.Renew')
+    if (rule?.applications === 'allowed' && !isRenewal)
       await this.#options.countApplication(application, {
         isTyping: rule.name === 'Server.SendTyping',
       });

@@ -225,7 +225,7 @@ const TABLE = {
   'Topics.List': { handler: 'identity', callers: 'services', feature: 'none', scopes: ['events:read'], applications: 'allowed' },
   'Topics.Read': { handler: 'identity', callers: 'services', feature: 'none', scopes: ['events:read'], applications: 'allowed' },
   'Topics.Commit': { handler: 'identity', callers: 'services', feature: 'none', scopes: ['events:read'], applications: 'allowed' },
-  'Topics.Renew': { handler: 'identity', callers: 'services', feature: 'none', rate: 'none', scopes: ['events:read'], applications: 'allowed' },
+  'Topics.Renew': { handler: 'identity', callers: 'services', feature: 'none', scopes: ['events:read'], applications: 'allowed' },
 
   'Bots.SetCommands': { handler: 'identity', callers: 'signed-in', feature: 'bots', outage: 'renew' },
   'Bots.Press': { handler: 'gateway', callers: 'signed-in', feature: 'bots', outage: 'grace', guests: true, applications: 'allowed' },
