@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'mocha';
+import { before, describe, it } from 'mocha';
 import { REASONS } from '@parley/sdk';
 import { isOnlyEmoji } from './emoji.ts';
 import { countCodePoints } from './form-text.ts';
 import { getReason, describeReason } from './reason-text.ts';
+import { ENGLISH } from '../i18n/english.ts';
+import { setLanguage } from '../i18n/strings.ts';
 
 describe('emoji-only messages', () => {
   it('are large for one to three emoji, including families, flags, keycaps and skin tones', () => {
@@ -20,6 +22,8 @@ describe('emoji-only messages', () => {
 });
 
 describe('reasons', () => {
+  before(() => setLanguage('en', undefined, ENGLISH));
+
   it('have a readable sentence for every reason in the API', () => {
     for (const reason of Object.keys(REASONS)) assert.match(describeReason(reason), /^[A-Z].*\.$/);
   });
