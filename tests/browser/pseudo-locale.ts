@@ -143,7 +143,11 @@ function watchText(listClipped: () => string[]): () => Inspection {
     characterData: true,
     attributeFilter: LABELS,
   });
-  addEventListener('input', (e) => reportTyped((e.target as HTMLInputElement).value), true);
+  const onInput = ({ target }: Event): void => {
+    const { value, files } = target as HTMLInputElement;
+    reportTyped([value, ...Array.from(files ?? [], ({ name }) => name)].join());
+  };
+  addEventListener('input', onInput, true);
 
   return () => {
     const texts = listTexts(document.body).map((node) => {

@@ -133,7 +133,7 @@ describe('signing in', () => {
     const page = await newPage('/healthz');
     let release = (): void => undefined;
     const released = new Promise<void>((resolve) => (release = resolve));
-    await page.route(/provider-button|sign-in-alternatives/, async (route) => {
+    await page.route(/provider-button/, async (route) => {
       await released;
       await route.continue();
     });
@@ -226,8 +226,17 @@ describe('signing in', () => {
     await page.getByRole('button', { name: 'Settings' }).click();
     await press(page, 'Two-factor authentication');
     await page.getByLabel('Current password').fill(NEW_PASSWORD);
+    // A different action that is still in flight neither blocks this one nor hides its codes.
+    const codes = page.getByText('Each code works once');
+    await page.route('**/v1/**', async (route) => {
+      if (route.request().postData()?.includes('totp')) await codes.waitFor();
+      await route.continue();
+    });
+    const late = page.waitForResponse((each) => !!each.request().postData()?.includes('totp'));
+    await press(page, 'Add an authenticator app');
     await press(page, 'Add a passkey');
-    await page.getByText('Each code works once').waitFor();
+    await late;
+    await page.unrouteAll({ behavior: 'wait' });
     assert.equal(await page.locator('.recovery-codes li').count(), 10);
     await press(page, 'Back');
     await press(page, 'Sign out of this device');
