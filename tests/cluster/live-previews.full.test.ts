@@ -22,7 +22,7 @@ describe('live previews across cluster nodes', () => {
     const to = String((await backend.call('PUT conversations/previews', group))['conversationId']);
     const readers = await Promise.all(
       cluster.nodes.map(async ({ url }) => {
-        const { accessToken } = await backend.call('POST users/reader/tokens', {});
+        const { accessToken } = await backend.call('POST users/reader/tokens', { device: url });
         const reader = await openReader(url, String(accessToken), to);
         await reader.settle();
         return reader;
