@@ -6,6 +6,7 @@ import { type MouseEvent, type ReactNode, useLayoutEffect, useRef, useState } fr
 import { strings } from '../i18n/strings.ts';
 import { describeError } from '../text/reason-text.ts';
 import { useToast } from '../ui/toasts.tsx';
+import { useAction } from '../ui/use-action.ts';
 import './preview-rows.css';
 
 const cache = new WeakMap<MessagePreview, MessageRow>();
@@ -56,6 +57,10 @@ export function StopButton({ row, conversationId, focusComposer }: StopButtonPro
   const { canSend } = useStore(conversation.info);
   const showToast = useToast();
   const [isStopping, setStopping] = useState(false);
+  const { run } = useAction((error) => {
+    setStopping(false);
+    showToast(describeError(error));
+  });
   const button = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => {
     const node = button.current;
@@ -67,10 +72,7 @@ export function StopButton({ row, conversationId, focusComposer }: StopButtonPro
     // The button is about to disappear. After a tap, focusing the composer would open the keyboard.
     if (detail === 0 || !matchMedia('(pointer: coarse)').matches) focusComposer?.();
     setStopping(true);
-    conversation.stopPreview(row).catch((error: unknown) => {
-      setStopping(false);
-      showToast(describeError(error));
-    });
+    run(() => conversation.stopPreview(row));
   };
   if (!canSend) return null;
   return (
