@@ -101,8 +101,9 @@ export class PseudoLocale {
   }
 }
 
-function markMessage(key: string, value: unknown): unknown {
-  if (typeof value !== 'string' || key === 'timerLocale' || key === 'emojiData') return value;
+function markMessage(_key: string, value: unknown): unknown {
+  // Some entries are language tags.
+  if (typeof value !== 'string' || value === 'en') return value;
   // Braces alternate between text and ICU syntax.
   return value
     .split(/([{}])/)
