@@ -101,6 +101,7 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
   if (open === undefined) return null;
   const { client } = open;
   const signOut = async (): Promise<void> => {
+    if (isLeaving.current) return;
     isLeaving.current = true;
     const problem = await signOutAndWipe(client, auth);
     // Earlier versions stored disappearing message timers here.
