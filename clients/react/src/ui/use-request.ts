@@ -6,6 +6,8 @@ interface Result<T> {
   readonly value?: T;
   readonly error?: unknown;
   readonly errorText?: string;
+  /** True from a `reload` until its result. */
+  readonly isReloading?: true;
 }
 
 export interface Request<T> extends Result<T> {
@@ -37,7 +39,10 @@ export function useRequest<T>(load: (() => Promise<T>) | undefined, delayMs = 0)
   return {
     ...result,
     isCurrent: load !== undefined && source === load,
-    reload: useCallback(() => setAttempt((count) => count + 1), []),
+    reload: useCallback(() => {
+      setResult((now) => ({ ...now, isReloading: true }));
+      setAttempt((count) => count + 1);
+    }, []),
     update: (change) => setResult((now) => ({ ...now, value: change(now.value) })),
   };
 }

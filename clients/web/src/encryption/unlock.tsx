@@ -110,7 +110,8 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
   const link = useRequest(useCallback(() => endToEnd.link(scanned), [endToEnd, scanned]));
   const { code = '', linked } = link.value ?? {};
   const approval = useRequest(useCallback(async () => linked, [linked]));
-  const problem = approval.isCurrent ? (link.errorText ?? approval.errorText) : undefined;
+  const problem =
+    approval.isCurrent && !link.isReloading ? (link.errorText ?? approval.errorText) : undefined;
   return (
     <section className="section" aria-label={strings.codeOfThisDevice} aria-busy={code === ''}>
       {scanned === undefined ? (
