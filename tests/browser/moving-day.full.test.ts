@@ -37,6 +37,7 @@ import {
   post,
   press,
 } from './workspace-actions.ts';
+import { PseudoLocale } from './pseudo-locale.ts';
 
 const DESKTOP = { viewport: { width: 1280, height: 800 } };
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -52,6 +53,7 @@ describe('moving day', function () {
     PARLEY_PUBLIC_URL: url,
     PARLEY_SLACK_URL: slack.url,
   }));
+  const pseudoLocale = new PseudoLocale();
   const devices: Device[] = [];
   let browser: Browser;
   /** The admin. */
@@ -81,6 +83,7 @@ describe('moving day', function () {
     const device = await openDevice(browser, () => server.url, options);
     devices.push(device);
     await device.context.addInitScript(recordConnections);
+    await pseudoLocale.install(device.context);
     return device.context.newPage();
   }
 
@@ -265,6 +268,9 @@ describe('moving day', function () {
     await chloe.locator('[data-found]', { hasText: 'storage proxy' }).click();
     await getMessage(getThread(chloe), 'storage proxy').waitFor();
   });
+
+  it('shows no untranslated or clipped text in a pseudo-locale', () =>
+    assert.deepEqual(pseudoLocale.listProblems(), []));
 });
 
 function getRow(page: Page, name: string): Locator {

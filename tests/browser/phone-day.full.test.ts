@@ -14,6 +14,7 @@ import { openAndroid, openIPhone } from './phones.ts';
 import { RunningServer } from './running-server.ts';
 import { PASSWORD } from './user-actions.ts';
 import type { WebDriverPage } from './webdriver.ts';
+import { PseudoLocale } from './pseudo-locale.ts';
 
 const SCREENSHOTS = process.env['SCREENSHOTS'];
 const CHANNELS =
@@ -67,6 +68,7 @@ describe('a day on a phone', () => {
       let dm: Conversation;
       let links: readonly string[];
       let screens = 0;
+      const pseudoLocale = new PseudoLocale();
 
       const press = (label: string): Promise<void> => page.tap('button', label);
       const waitForTitle = (title: string): Promise<unknown> =>
@@ -84,10 +86,11 @@ describe('a day on a phone', () => {
         }
         const size = await page.evaluate(() => [document.documentElement.scrollWidth, innerHeight]);
         assert.deepEqual(size, [390, 844], screen);
+        await pseudoLocale.check(screen);
       }
 
       before(async () => {
-        page = await open((fn) => (close = fn));
+        page = await open((fn) => (close = fn), pseudoLocale);
       });
       afterEach(async function () {
         if (this.currentTest?.isFailed() === true) await checkScreen('failure');
@@ -105,6 +108,14 @@ describe('a day on a phone', () => {
         await page.type('[name=password]', PASSWORD);
         await checkScreen('sign-up');
         await press('Create account');
+        const findCode = () =>
+          mail
+            .read(address)
+            .map(({ text }) => /^ {4}(\d{6})\r?$/m.exec(text)?.[1])
+            .findLast(Boolean);
+        await waitFor(() => mail.read(address).length > 1, 'the email with the code');
+        await page.type('[autocomplete=one-time-code]', await waitFor(findCode, 'the code'));
+        await press('Continue');
         await page.see('.row .text', 'Welcome aboard!');
         user = Object.assign(new RestUser(server.url, name), await logIn(server.url, name));
       });
@@ -188,6 +199,11 @@ describe('a day on a phone', () => {
         await checkScreen('unsubscribed');
         assert.equal((await user.request('GET', '/v1/notification-settings'))['emailOff'], true);
       });
+
+      // WebDriver cannot replace the catalogs.
+      if (engine === 'Chromium')
+        it('shows no untranslated or clipped text in a pseudo-locale', () =>
+          assert.deepEqual(pseudoLocale.listProblems(), []));
     });
 });
 

@@ -5,6 +5,7 @@ import { BrowserProcesses } from './browser-processes.ts';
 import { openBrowser } from './browser.ts';
 import { ELEMENT_KEY, WebDriverPage } from './webdriver.ts';
 import { openWebKit } from './webkit.ts';
+import type { PseudoLocale } from './pseudo-locale.ts';
 
 /** Registers a function that closes the browser. */
 type OnEnd = (close: () => Promise<void>) => void;
@@ -13,15 +14,20 @@ const viewport = { width: 390, height: 844 };
 const ANDROID = 'Mozilla/5.0 (Linux; Android 10; K) Chrome/140.0.0.0 Mobile';
 const IPHONE = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) Safari/604.1';
 
-export async function openAndroid(onEnd: OnEnd): Promise<WebDriverPage> {
+export async function openAndroid(
+  onEnd: OnEnd,
+  pseudoLocale: PseudoLocale,
+): Promise<WebDriverPage> {
   const browser = await openBrowser();
   onEnd(() => browser.close());
-  const page = await browser.newPage({
+  const context = await browser.newContext({
     viewport,
     userAgent: ANDROID,
     isMobile: true,
     hasTouch: true,
   });
+  await pseudoLocale.install(context);
+  const page = await context.newPage();
   return new WebDriverPage(async (command, { id = '', url, value, text, script, args }) => {
     if (command === 'Navigate') return page.goto(String(url));
     if (command === 'FindElement') return { [ELEMENT_KEY]: value };
