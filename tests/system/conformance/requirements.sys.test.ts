@@ -6,6 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import { TypingSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import { addDevice, createUsers, type Account } from './accounts.ts';
 import {
   TRANSPORTS,
@@ -136,7 +138,8 @@ describe('requirements not covered by the cases', () => {
       await b.socket.request({ focus: { conversations: [conversationId] } });
       await a.socket.request({ typing: { conversationId, state: 'typing' } });
       const { typing } = await b.socket.waitFor((frame) => frame.typing !== undefined);
-      assert.deepEqual(typing, { conversationId, userId: anna.userId, state: 'typing' });
+      const sent = getCodec(TypingSchema).toJson(typing ?? {});
+      assert.deepEqual(sent, { conversationId, userId: anna.userId, state: 'typing' });
       await a.socket.request({ typing: { conversationId, state: 'stopped' } });
       await b.socket.waitFor((frame) => frame.typing?.state === 'stopped');
       assert.equal((await b.callOk('Conversations.Get', { conversationId })).head, 1, 'in no log');
