@@ -69,7 +69,8 @@ export class RedisSwitch implements UnreadStore {
   readonly #recounts = new Map<string, number>();
   #redis: RedisUnreadStore | undefined;
   #check: { readonly startMs: number; readonly result: Promise<Selection> } | undefined;
-  #ownName: string | undefined;
+  /** This worker's store and the row's generation at the previous check. */
+  #previous: { readonly name: string; readonly generation: number } | undefined;
   #conflictMs = -Infinity;
 
   constructor(options: RedisSwitchOptions) {
@@ -159,14 +160,16 @@ export class RedisSwitch implements UnreadStore {
     const redis = this.#getRedis(row);
     const store = redis ?? postgres;
     const name = (await redis?.identify()) ?? POSTGRES;
-    const previousName = this.#ownName;
-    this.#ownName = name;
+    const generation = Number(row['generation']);
+    const previous = this.#previous;
+    this.#previous = { name, generation };
+    // Two switches mean that a third worker has already claimed the row back.
+    if (previous?.name === name && (row['name'] !== name || generation >= previous.generation + 2))
+      this.#conflictMs = clock.monotonicMs();
     if (row['name'] !== name) {
-      if (previousName === name) this.#conflictMs = clock.monotonicMs();
       await database.query(CLAIM, [name]);
       return { store, generation: undefined };
     }
-    const generation = Number(row['generation']);
     if (row['is_settled'] === true) return { store, generation };
     if (row['is_due'] !== true || !(await this.#invalidateCounts(redis)))
       return { store, generation: undefined };

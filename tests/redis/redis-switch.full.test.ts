@@ -80,11 +80,13 @@ describe('switching the store of unread counts', () => {
     ['another Redis', '/1'],
   ] as const)
     it(`omits badges and reports a conflict while one worker uses ${name}`, async () => {
-      const [a, b] = [createWorker('/0'), createWorker(path)];
-      await run(a);
+      // The follower always checks after `a`, so it never finds the other store in the row.
+      const [a, follower, b] = [createWorker('/0'), createWorker('/0'), createWorker(path)];
+      await run(a, follower);
       await recount(a, [state]);
-      await run(a, b);
-      for (const worker of [a, b]) {
+      assert.equal(follower.metrics()[0]?.value, 0);
+      await run(a, follower, b);
+      for (const worker of [a, follower, b]) {
         await recount(worker, [state], [undefined]);
         assert.equal(worker.metrics()[0]?.value, 1);
       }
