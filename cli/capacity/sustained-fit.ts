@@ -17,8 +17,6 @@ export interface SustainedLoad {
   readonly groupShare: number;
   /** These recipients get a Web Push notification and never read. The others read at once. */
   readonly offlineShare: number;
-  /** Set in phases from a server that logged every delivery marker. */
-  readonly lacksMerging?: boolean;
   readonly perSecond: Readonly<Record<'messages' | 'reconnects' | 'refreshes', number>>;
 }
 
@@ -72,7 +70,7 @@ export function predictCores(costs: Costs, load: SustainedLoad): ThreadCores {
   const mix = {
     groupShare,
     marks: 2 * onlineShare,
-    mergedShare: load.lacksMerging === true ? 0 : onlineShare,
+    mergedShare: onlineShare,
   };
   const habits = { ...DEFAULT_USAGE, ...mix, hasSearch };
   const push = { notifiedShare: offlineShare, webPushShare: 1, laterReadShare: 0 };
