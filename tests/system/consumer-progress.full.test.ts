@@ -12,6 +12,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ApplicationsFixture, type TestApplication } from './applications/fixture.ts';
+import { describeCommitPatterns } from './commit-patterns.ts';
 import { TopicReader } from './topic-reader.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -39,7 +40,8 @@ describe('the members of a consumer group', () => {
   async function stall(seconds: number): Promise<void> {
     const own = `name = '${getName()}'`;
     await fixture.runSql(
-      `update parley_events.streams set progress_at = now() - interval '${seconds} s' where ${own}`,
+      `update parley_events.streams set progress_at = now() - interval '${seconds} s',
+        committed_at = committed_at - interval '${seconds} s' where ${own}`,
     );
     await waitForChecks();
   }
@@ -106,8 +108,13 @@ describe('the members of a consumer group', () => {
   afterEach(() => ended.abort());
   after(() => fixture?.stop());
 
+  describeCommitPatterns(() => fixture);
+
   it('lose their share after a minute without a commit, and get more time after a late commit', async () => {
     const [owner, other] = await startPair();
+    await owner.commit();
+    await send('also first');
+    await waitFor(() => owner.texts.length === 2);
     await owner.commit();
     await stall(600);
     assert.equal(await listHolders(), 'a,b', 'an idle member is not stalled');
@@ -128,9 +135,13 @@ describe('the members of a consumer group', () => {
     assert.deepEqual([patient.map((row) => row['member']), owner.error], [[owner.member], '']);
   });
 
-  it('keep their share if the group never commits', async () => {
-    const [, other] = await startPair();
-    await stall(600);
+  it('keep their share if they commit rarely or never', async () => {
+    const [owner, other] = await startPair();
+    await stall(300);
+    await owner.commit();
+    await send('second');
+    await waitFor(() => owner.texts.includes('second'));
+    await stall(3600);
     assert.deepEqual([await listHolders(), other.texts], ['a,b', []]);
   });
 

@@ -66,6 +66,17 @@ export const MIGRATIONS: readonly Migration[] = [
         primary key (name, member)
       );`,
   },
+  {
+    number: 5,
+    name: 'commit-patterns',
+    sql: `
+      alter table ${SCHEMA}.streams drop column has_committed,
+        add column page_events integer not null default 0,
+        add column delivered_at timestamptz,
+        add column committed_at timestamptz,
+        add column commit_gap interval,
+        add column skips_pages boolean not null default false;`,
+  },
 ];
 const DAY = "interval '1 day'";
 export const ACTIVE_GROUPS: string = `${SCHEMA}.groups where read_at > now() - 7 * ${DAY}`;

@@ -21,7 +21,17 @@ interface MemberProgressOptions {
 const STREAMS = `${SCHEMA}.streams`;
 const OF_GROUP = `consumer = 'events ' || $1`;
 const LIVE_MEMBERS = `${consumers.SCHEMA}.workers where ${OF_GROUP} and seen_until > now()`;
-const IS_OVERDUE = '(delivered > committed and progress_at + timeout < now())';
+const IS_OPEN = `seen_at > now() - interval '30 s'`;
+const IS_LATE = '(delivered > committed and progress_at + timeout < now())';
+/** Half of the default timeout, so that a timer that could miss the timeout never has a `commit_gap`. */
+const COMMIT_GAP_MAX = `interval '${PROGRESS_TIMEOUT_MS.default / 2} ms'`;
+/** The shortest time from one commit to the commit of a single event. Null until the group shows that it commits every page. */
+const COMMIT_GAP = `(select min(commit_gap) from ${STREAMS}
+  where name = $1 and is_default and not skips_pages and ${IS_OPEN})`;
+/** A client that limits its commit rate leaves such a page uncommitted until the next page arrives. */
+const MAY_DEFER = `(is_default and (delivered_at between committed_at and committed_at + ${COMMIT_GAP}) is true)`;
+const IS_OVERDUE = `(${IS_LATE} and (not is_default
+  or (${COMMIT_GAP} is not null and not skips_pages and not ${MAY_DEFER})))`;
 const LEASE_END = buildLeaseEnd(LEASE_MS);
 
 export class MemberProgress {
@@ -40,19 +50,24 @@ export class MemberProgress {
       'stream_open',
       `insert into ${STREAMS} (name, member, stream_id, timeout, is_default) values ($1, $2, $3, $4, $5)
        on conflict (name, member) do update
-       set (stream_id, timeout, is_default, delivered, committed, seen_at) = row($3, $4, $5, 0, 0, now())`,
+       set (stream_id, timeout, is_default, delivered, committed, committed_at, commit_gap, skips_pages, seen_at)
+         = row($3, $4, $5, 0, 0, null, null, false, now())`,
       [group, member, streamId, `${timeoutMs || PROGRESS_TIMEOUT_MS.default} ms`, timeoutMs === 0],
     );
     return { streamId, page: 0 };
   }
 
-  async recordDelivery(group: string, { streamId, page }: StreamPage): Promise<void> {
+  async recordDelivery(
+    group: string,
+    { streamId, page }: StreamPage,
+    events: number,
+  ): Promise<void> {
     await this.#query(
       'stream_deliver',
-      `update ${STREAMS} set delivered = $3,
-         progress_at = case when delivered > committed then progress_at else now() end
+      `update ${STREAMS} set delivered = $3, delivered_at = now(), page_events = $4,
+         progress_at = case when delivered > committed and not ${MAY_DEFER} then progress_at else now() end
        where name = $1 and stream_id = $2`,
-      [group, streamId, page],
+      [group, streamId, page, events],
     );
   }
 
@@ -60,8 +75,11 @@ export class MemberProgress {
   async recordCommit(group: string, { streamId, page }: StreamPage): Promise<void> {
     await this.#query(
       'stream_commit',
-      `update ${STREAMS} set committed = $3, progress_at = now(), has_committed = true,
-         timeout = case when is_default and ${IS_OVERDUE} then 2 * (now() - progress_at) else timeout end
+      `update ${STREAMS} set committed = $3, progress_at = now(), committed_at = now(),
+         skips_pages = skips_pages or $3 > committed + 1,
+         commit_gap = case when $3 = delivered and page_events = 1 and now() - committed_at <= ${COMMIT_GAP_MAX}
+           then least(commit_gap, now() - committed_at) else commit_gap end,
+         timeout = case when is_default and ${IS_LATE} then 2 * (now() - progress_at) else timeout end
        where name = $1 and stream_id = $2 and committed < $3`,
       [group, streamId, page],
     );
@@ -74,14 +92,14 @@ export class MemberProgress {
     await this.#extendLeases(group, member);
   }
 
-  /** Keeps the share of a member whose stream is full, unless the member is overdue. */
+  /** Keeps the share of a member whose stream is full, until its timeout. */
   async holdShare(group: string, member: string, { streamId }: StreamPage): Promise<void> {
     const [row] = await this.#query(
       'stream_hold',
-      `update ${STREAMS} set seen_at = now() where name = $1 and stream_id = $2 returning ${IS_OVERDUE} as is_overdue`,
+      `update ${STREAMS} set seen_at = now() where name = $1 and stream_id = $2 returning ${IS_LATE} as is_late`,
       [group, streamId],
     );
-    if (row?.['is_overdue'] === false) await this.#extendLeases(group, member);
+    if (row?.['is_late'] === false) await this.#extendLeases(group, member);
   }
 
   /** Returns true if the member is overdue, and the group is better served without it. */
@@ -89,18 +107,16 @@ export class MemberProgress {
     const [row] = await this.#query(
       'stream_check',
       `with others as (
-         select s.member is null as is_polling, ${IS_OVERDUE} is true as is_overdue
+         select ${IS_OVERDUE} is true as is_overdue
          from (select worker from ${LIVE_MEMBERS} and worker <> $2) w
-           left join ${STREAMS} s on s.name = $1 and s.member = w.worker and s.seen_at > now() - interval '30 s')
+           left join ${STREAMS} s on s.name = $1 and s.member = w.worker and ${IS_OPEN})
        update ${STREAMS} set seen_at = now() where name = $1 and stream_id = $3
        returning ${IS_OVERDUE} as is_overdue,
-         not is_default or exists (select from others where is_polling)
-           or exists (select from ${STREAMS} where name = $1 and has_committed) as expects_commits,
          exists (select from others where not is_overdue) as has_successor,
          exists (select from others) and not exists (select from ${LIVE_MEMBERS} and worker = $2) as is_replaced`,
       [group, member, streamId],
     );
-    if (row?.['is_overdue'] !== true || row['expects_commits'] !== true) return false;
+    if (row?.['is_overdue'] !== true) return false;
     return row['has_successor'] === true || row['is_replaced'] === true;
   }
 

@@ -31,7 +31,7 @@ export async function readMemberStream(
   if (stream === undefined) return { events, position };
   if (events.length > 0) {
     stream = { ...stream, page: stream.page + 1 };
-    await progress.recordDelivery(group, stream);
+    await progress.recordDelivery(group, stream, events.length);
   }
   return { events, position: joinPosition(position, stream) };
 }

@@ -154,12 +154,16 @@ export class ApplicationsFixture {
     await this.admin.tightenApplication({});
   }
 
-  async runSql(text: string): Promise<readonly Row[]> {
+  openDatabase(): Database {
     const connection = findRunningPostgres(this.server.dataDir) ?? assert.fail();
-    const database = new Database({
+    return new Database({
       target: { ...connection, password: connection.password.reveal() },
       poolMax: 1,
     });
+  }
+
+  async runSql(text: string): Promise<readonly Row[]> {
+    const database = this.openDatabase();
     try {
       return await database.query({ name: '', text }, []);
     } finally {
