@@ -49,12 +49,31 @@ describe('streamMessage', () => {
     const [row, ...others] = await finish();
     assert.deepEqual(
       updates.map(({ markdown }) => markdown),
-      ['', '**a', '**ab**', '**ab**'],
+      ['', '**a', '**ab**', '**ab**', ''],
     );
     assert.deepEqual(
       [row?.clientMessageId, row?.body?.message?.text?.body, others],
       [updates[0]?.['clientMessageId'], 'ab', []],
     );
+  });
+
+  it('ends the preview once its message is stored', async () => {
+    const stored: number[] = [];
+    let count = () => 0;
+    const { fixture, updates, write, finish } = await start(() => {
+      stored.push(count());
+      return { result: {} };
+    });
+    count = () => fixture.server.direct(ANA, BO).texts.length;
+    await write('a');
+    await finish();
+    assert.deepEqual([updates.at(-1)?.['state'], stored.slice(-2)], ['stopped', [1, 2]]);
+  });
+
+  it('skips tokens without text', async () => {
+    const { fixture, chat } = await start();
+    await Promise.all([streamMessage(chat, [null, 'a', undefined]), fixture.advance(500)]);
+    assert.deepEqual(fixture.server.direct(ANA, BO).texts, ['hi', 'a']);
   });
 
   it('sends the text so far when a reader stops it, even if the source hangs', async () => {
@@ -80,7 +99,7 @@ describe('streamMessage', () => {
   it('sends the message if the server rejects previews', async () => {
     const { updates, write, finish } = await start(() => ({ error: { reason: 'SCOPE_REQUIRED' } }));
     await write('a', 3_000);
-    assert.deepEqual([(await finish()).length, updates.length], [1, 1]);
+    assert.deepEqual([updates.length, (await finish()).length], [1, 1]);
   });
 
   it('never reveals the text of an encrypted conversation', async () => {
@@ -90,7 +109,7 @@ describe('streamMessage', () => {
     assert.equal((await finish()).length, 1);
     assert.deepEqual(
       updates.map(({ markdown }) => markdown),
-      ['', ''],
+      ['', '', ''],
     );
   });
 
@@ -102,7 +121,7 @@ describe('streamMessage', () => {
     await finish();
     assert.deepEqual(
       updates.map(({ markdown }) => markdown),
-      ['', ''],
+      ['', '', ''],
     );
   });
 

@@ -110,7 +110,9 @@ class OutgoingPreview {
     this.#end();
     const options: KeyedSendOptions = { previewKey: this.#key, keepDraft: true };
     const sent = this.#conversation.send({ text }, options);
-    sent.accepted.catch(() => this.withdraw());
+    // The server cannot match an outbox send to its preview, which would count toward the limit until it expired.
+    const withdraw = (): void => this.withdraw();
+    sent.accepted.then(withdraw, withdraw);
     return [sent];
   }
 
