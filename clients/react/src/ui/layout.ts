@@ -14,5 +14,5 @@ export function useLayout(): Layout {
 
 /** A workspace calls every named group a channel, whether it is public or private. */
 export function isCalledChannel(info: Info, layout: Layout): boolean {
-  return info.channel || (layout === 'workspace' && !info.groupDm);
+  return info.channel || (layout === 'workspace' && info.kind === 'group' && !info.groupDm);
 }
