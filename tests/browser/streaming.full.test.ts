@@ -47,6 +47,14 @@ describe('a streamed answer in a browser', () => {
   });
   after(() => Promise.all([bot?.stop(), fixture.stop()]));
 
+  const recordAnnouncements = () =>
+    page.locator('[data-live]').evaluateHandle((region) => {
+      const texts: string[] = [];
+      const observer = new MutationObserver(() => texts.push(region.textContent));
+      observer.observe(region, { childList: true, subtree: true, characterData: true });
+      return texts;
+    });
+
   function startAnswer(to = chat) {
     const tokens = new PassThrough({ objectMode: true });
     const write = (token: string, hasText: string) => {
@@ -61,12 +69,7 @@ describe('a streamed answer in a browser', () => {
     await write('## Retries\n\nUse **expo', 'Use expo');
     await page.reload();
     await page.locator('.streaming strong', { hasText: 'expo' }).waitFor();
-    const spoken = await page.locator('[data-live]').evaluateHandle((region) => {
-      const texts: string[] = [];
-      const observer = new MutationObserver(() => texts.push(region.textContent));
-      observer.observe(region, { childList: true, subtree: true, characterData: true });
-      return texts;
-    });
+    const spoken = await recordAnnouncements();
     await write('nential** delays:\n\n```js\nwait(2);\n```\n\nDone.\n', 'Done.');
     await checkAccessibility(page, 'streamed answer');
     const bubble = await page.locator('.streaming .bubble').elementHandle();
@@ -78,6 +81,18 @@ describe('a streamed answer in a browser', () => {
     await page.locator('.row:focus').waitFor();
     assert.deepEqual(await bubble?.boundingBox(), box);
     assert.equal((await spoken.jsonValue()).length, 1);
+  });
+
+  it('is announced in the middle of a burst of messages', async () => {
+    const { tokens, write, result } = startAnswer();
+    await write('Forty-two.', 'Forty-two.');
+    const spoken = await recordAnnouncements();
+    chat.send({ text: { body: 'Before' } });
+    tokens.end();
+    await result;
+    for (const body of ['After', 'Finally']) chat.send({ text: { body } });
+    await page.locator('[data-live]', { hasText: 'Finally' }).waitFor();
+    assert.equal((await spoken.jsonValue()).join().match(/Forty-two/g)?.length, 1);
   });
 
   it('stays at the bottom, but does not move for a reader who scrolled up', async () => {
@@ -113,5 +128,22 @@ describe('a streamed answer in a browser', () => {
     await getMessage(getThread(page), 'It began').waitFor();
     await getThread(page).locator('textarea:focus').waitFor();
     assert.deepEqual(pageErrors, []);
+  });
+
+  it('is not covered by Stop in the workspace layout', async () => {
+    await getThread(page)
+      .getByRole('button', { name: /^Close/ })
+      .click();
+    const { tokens, write, result } = startAnswer();
+    await write(`${'Wait a bit. '.repeat(20)}\n\n\`\`\`js\nretry();\n`, 'retry');
+    for (const width of [1200, 390]) {
+      await page.setViewportSize({ width, height: 800 });
+      await checkAccessibility(page, 'streamed code');
+      const code = await page.locator('.flat .streaming pre').boundingBox();
+      const stop = await page.locator('.stop-preview').boundingBox();
+      assert.ok(code && stop && code.x + code.width <= stop.x, `at ${width} px`);
+    }
+    tokens.end();
+    await result;
   });
 });

@@ -1,45 +1,44 @@
 /**
  * Screen reader announcements. Uses a single polite live region that is separate from the timeline, so that loading
  * more messages does not trigger announcements. Announces at most once every 1.5 s and batches anything that arrives in
- * between.
+ * between. A batch has every streamed answer, and the last of the other messages.
  */
 import { strings } from '../i18n/strings.ts';
 
 const EVERY_MS = 1_500;
+/** A conversation has at most this many previews at once. */
+export const ANSWERS_MAX = 8;
 
 export class Announcer {
   readonly #announce: (text: string) => void;
   #pending: { count: number; last: string } | undefined;
+  #answers: string[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(announce: (text: string) => void) {
     this.#announce = announce;
   }
 
-  enqueue(text: string): void {
-    this.#pending = { count: (this.#pending?.count ?? 0) + 1, last: text };
-    if (this.#timer !== undefined) return;
-    this.#flush();
-    this.#timer = setTimeout(this.#tick, EVERY_MS);
+  enqueue(text: string, isAnswer = false): void {
+    if (isAnswer && this.#answers.length < ANSWERS_MAX) this.#answers.push(text);
+    else this.#pending = { count: (this.#pending?.count ?? 0) + 1, last: text };
+    if (this.#timer === undefined) this.#flush();
   }
 
   stop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#pending = undefined;
+    this.#answers = [];
   }
 
-  readonly #tick = (): void => {
-    this.#timer = undefined;
-    if (this.#pending === undefined) return;
-    this.#flush();
-    this.#timer = setTimeout(this.#tick, EVERY_MS);
-  };
-
   #flush(): void {
-    if (this.#pending === undefined) return;
-    const { count, last } = this.#pending;
-    this.#pending = undefined;
-    this.#announce(count === 1 ? last : strings.arrived(count, last));
+    const texts = this.#answers;
+    const { count = 0, last = '' } = this.#pending ?? {};
+    if (count > 0) texts.push(count === 1 ? last : strings.arrived(count, last));
+    this.stop();
+    if (texts.length === 0) return;
+    this.#announce(texts.join('\n'));
+    this.#timer = setTimeout(() => this.#flush(), EVERY_MS);
   }
 }

@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
-import { Announcer } from './announcer.ts';
+import { Announcer, ANSWERS_MAX } from './announcer.ts';
 
 interface LiveRegionProps {
   readonly conversationId: string | undefined;
@@ -19,6 +19,15 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
     const announcer = new Announcer((text) =>
       setAnnouncement(({ count }) => ({ text, count: count + 1 })),
     );
+    // A preview ends before the event for its message, so the latest keys are kept.
+    let answerKeys: string[] = [];
+    const previews = conversationId ? client.conversation(conversationId).previews : undefined;
+    const recordKeys = (): void => {
+      const keys = previews?.get().map(({ key }) => key) ?? [];
+      answerKeys = [...new Set([...keys, ...answerKeys])].slice(0, 2 * ANSWERS_MAX);
+    };
+    recordKeys();
+    const offPreviews = previews?.subscribe(recordKeys);
     const off = client.on('message', ({ conversationId: id, row }) => {
       const isOpen = id === conversationId;
       const other = !isOpen && includesDms ? client.conversation(id).info.get() : undefined;
@@ -26,6 +35,7 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
       const user = client.people.get(row.sender).get();
       announcer.enqueue(
         `${getDisplayName(user) || strings.someone}: ${isOpen ? getSpokenText(row, client) : strings.newMessages(1)}`,
+        answerKeys.includes(row.key),
       );
     });
     const offDeleted = client.on('deleted', () => {
@@ -35,6 +45,7 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
     return () => {
       offDeleted();
       off();
+      offPreviews?.();
       announcer.stop();
     };
   }, [client, conversationId, includesDms]);
