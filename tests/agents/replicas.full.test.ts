@@ -1,4 +1,4 @@
-// @requires python
+// @requires python git-history
 // @covers clients/server-node clients/server-python services/backend/events docs/examples/agent docs/build/agents
 /** Agents that use the packed Node and Python libraries, against a real server. */
 import assert from 'node:assert/strict';
@@ -12,10 +12,14 @@ import { after, before, describe, it } from 'mocha';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { encodeChunk, encodeStream } from '../../services/team/assistant/testing/fake-openai.ts';
-import { installLibraries } from '../languages/server-libraries/installations.ts';
+import { installLibraries, type Library } from '../languages/server-libraries/installations.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
 import { openReader } from '../system/preview-reader.ts';
+import { createServiceToken } from '../system/server-api/backend.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+import { startVersion } from '../upgrade/upgrade-steps.ts';
+import { extractRelease } from '../upgrade/versions.ts';
 import { EXAMPLE, listAnswers, startExampleAgent } from './example-agent.ts';
 import { ReplicaPair } from './replica-pair.ts';
 
@@ -24,6 +28,7 @@ describe('an agent with two replicas', function () {
   this.bail(true);
   const folder = mkdtempSync(join(tmpdir(), 'parley-agents-'));
   const pairs: ReplicaPair[] = [];
+  let libraries: Library[];
   let fixture: ApplicationsFixture;
   const runEach = (test: (pair: ReplicaPair) => Promise<void>) => () =>
     Promise.all(pairs.map(test));
@@ -39,7 +44,7 @@ describe('an agent with two replicas', function () {
   }
 
   before(async () => {
-    const libraries = await installLibraries(folder, []);
+    libraries = await installLibraries(folder, []);
     fixture = await ApplicationsFixture.start();
     for (const library of libraries) {
       const pair = new ReplicaPair(await fixture.createApplication(`agent-${library.language}`));
@@ -180,6 +185,27 @@ describe('an agent with two replicas', function () {
       await checkOthers();
     }),
   );
+
+  it('answers in plain text through a node that runs 0.5.0', async () => {
+    const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off', PARLEY_SHARDS: '4' } });
+    try {
+      await startVersion(server, await extractRelease('311129c1'), {});
+      const released = new ApplicationsFixture(server, await createServiceToken(server, 'admin'));
+      for (const library of libraries) {
+        const pair = new ReplicaPair(await released.createApplication(`old-${library.language}`));
+        try {
+          await pair.start(released, library);
+          await pair.ask('old');
+          (await pair.waitForCall('old')).response.end('"**Done**"\n');
+          assert.deepEqual(await pair.waitForOutcome('old', 'complete'), ['**Done**']);
+        } finally {
+          pair.stop();
+        }
+      }
+    } finally {
+      await server.remove();
+    }
+  });
 
   it('is shown in the guide in at most 40 lines, which survive a failing model', async () => {
     const code = readFileSync(EXAMPLE, 'utf8');

@@ -91,18 +91,24 @@ export class MessageStream {
     await this.#preview.close();
     if (this.#isDuplicate) return;
     if (markdown.trim() === '') return this.#preview.withdraw();
-    const { threadRoot, ...target } = this.#getPartRequest();
-    const request = {
-      ...target,
-      markdown,
-      body: threadRoot ? { message: { threadRoot } } : undefined,
-    };
     try {
-      const commit = await callWithRetries(this.#client, ServerService.method.sendMessage, request);
-      this.#commits.push(commit as Output<Commit>);
+      this.#commits.push((await this.#send(markdown)) as Output<Commit>);
     } catch (error) {
       if (!(error instanceof ParleyError && error.reason === 'IDEMPOTENCY_CONFLICT')) throw error;
       this.#end('duplicate');
+    }
+  }
+
+  async #send(markdown: string): Promise<object> {
+    const { threadRoot, ...target } = this.#getPartRequest();
+    const send = (content: object): Promise<object> =>
+      callWithRetries(this.#client, ServerService.method.sendMessage, { ...target, ...content });
+    try {
+      return await send({ markdown, body: threadRoot ? { message: { threadRoot } } : undefined });
+    } catch (error) {
+      if (!(error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD')) throw error;
+      // A node before version 0.6.0 cannot convert Markdown.
+      return send({ body: { message: { threadRoot, text: { body: markdown } } } });
     }
   }
 

@@ -14,6 +14,7 @@ from ._split_markdown import MARKDOWN_MAX, split_markdown
 from .client.v1.messages_pb2 import Commit
 from .server.v1.server_pb2 import SendMessageRequest, SendTypingRequest
 
+_SEND_PATH = "/parley.server.v1.ServerService/SendMessage"
 # The server would reject the whole answer for one of these characters.
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
@@ -101,12 +102,21 @@ class MessageStream:
         if self._target.thread_root:
             request.body.message.thread_root = self._target.thread_root
         try:
-            commit = self._caller.call("/parley.server.v1.ServerService/SendMessage", request, Commit)
-            self._result.commits.append(commit)
+            self._result.commits.append(self._send(request))
         except ParleyError as error:
             if error.reason != "IDEMPOTENCY_CONFLICT":
                 raise
             self._result.status = "duplicate"
+
+    def _send(self, request: SendMessageRequest) -> Commit:
+        try:
+            return self._caller.call(_SEND_PATH, request, Commit)
+        except ParleyError as error:
+            if error.reason != "UNKNOWN_FIELD":
+                raise
+        # A node before version 0.6.0 cannot convert Markdown.
+        request.body.message.text.body, request.markdown = request.markdown, ""
+        return self._caller.call(_SEND_PATH, request, Commit)
 
     def _get_part_key(self) -> str:
         part = len(self._result.commits)
