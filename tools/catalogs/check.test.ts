@@ -19,6 +19,8 @@ describe('the catalog check', () => {
     ['es', '{name, number} {count}', /not a number/],
     ['es', '{name_is, select, tu {} other {{name}}} {count}', /never "tu"/],
     ['ar', ENGLISH[KEY], /"zero".*"two".*"few".*"many" is missing/],
+    ['ar', '{name} {count, plural, zero {a} one {a} two {a} few {#} many {#} other {#}}', /^$/],
+    ['ar', '{name} {count, plural, few {a} other {#}}', /"few" covers several numbers/],
     ['ja', ENGLISH[KEY], /no plural form "one"/],
     ['xx', '', /add this language/],
   ] as const)

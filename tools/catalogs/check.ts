@@ -54,6 +54,7 @@ function* checkMessage(
         (other) => 'pluralType' in other && other.value === element.value && 'one' in other.options,
       );
       yield* checkPlural(language, Object.keys(element.options), isCounted && type === 'number');
+      yield* checkCounts(language, element.value, element.options);
     } else if ('options' in element && type !== 'code') {
       const choices = { boolean: ['true', 'false'], _is: ['empty', 'you'] }[type] ?? [];
       for (const choice of Object.keys(element.options))
@@ -77,6 +78,24 @@ function* checkPlural(language: string, forms: string[], needsAll: boolean): Gen
       yield `the plural form "${rules.select(count)}" is missing`;
 }
 
+/** Russian `one` includes 21, so that form cannot stand for exactly 1 as it does in English. */
+function* checkCounts(
+  language: string,
+  name: string,
+  forms: Readonly<Record<string, { readonly value: Elements }>>,
+): Generator<string> {
+  const showsCount = (form: string): boolean =>
+    flatten(forms[form]?.value ?? []).some((part) => !('value' in part) || part.value === name);
+  if (!showsCount('other')) return;
+  const rules = new Intl.PluralRules(language);
+  // A singular or a dual needs no number.
+  for (const count of COUNTS.slice(3)) {
+    const form = rules.select(count);
+    if (form in forms && !(`=${count}` in forms) && !showsCount(form))
+      yield `the plural form "${form}" covers several numbers: add #, or use an exact form such as =1`;
+  }
+}
+
 function shows(elements: Elements, name: string): boolean {
   return elements.some((element) => {
     if (!('value' in element) || element.value.replace(/_(object|indirect)$/, '') !== name)
@@ -91,13 +110,15 @@ function shows(elements: Elements, name: string): boolean {
 
 /** Returns the placeholders of a message, including nested ones. */
 function parse(message: string): Elements {
-  const flatten = (elements: Elements): Elements =>
-    elements.flatMap((element) => [
-      ...(Number(element.type) === LITERAL ? [] : [element]),
-      ...('options' in element
-        ? Object.values(element.options).flatMap(({ value }) => flatten(value))
-        : []),
-    ]);
   if (!/[{}]/.test(message)) return [];
   return flatten(new IntlMessageFormat(message, 'en', undefined, { ignoreTag: true }).getAst());
+}
+
+function flatten(elements: Elements): Elements {
+  return elements.flatMap((element) => [
+    ...(Number(element.type) === LITERAL ? [] : [element]),
+    ...('options' in element
+      ? Object.values(element.options).flatMap(({ value }) => flatten(value))
+      : []),
+  ]);
 }
