@@ -55,6 +55,13 @@ export const HEAVY_CALLS: Readonly<Record<string, HeavyCall>> = {
       })),
     }),
   },
+  markdown: {
+    method: 'BatchSendMessages',
+    transport: 'connect-proto',
+    createRequest: () => ({
+      messages: repeat(1000, () => ({ conversation: HEAVY_GROUP, markdown: '*a* '.repeat(2000) })),
+    }),
+  },
   custom: {
     method: 'BatchUpsertUsers',
     transport: 'rest',

@@ -48,8 +48,8 @@ export function createMessageHandlers(deps: MessageDependencies) {
         messages,
         async (chunk): Promise<Fields<SendResult>[]> => {
           // Validation can finish in any order, so nothing is proposed until the whole chunk is ready.
-          const prepared = await Promise.allSettled(
-            chunk.map((request) => prepareMessage(deps, request, lookUp, call)),
+          const prepared = await prepareChunk(chunk, (request) =>
+            prepareMessage(deps, request, lookUp, call),
           );
           const sent = prepared.map(async (item) =>
             item.status === 'rejected'
@@ -108,6 +108,17 @@ function isPlainSend({ sender, conversation, markdown, body }: Plain<SendMessage
   return (
     body === undefined || (body.message?.attachments.length === 0 && body.message.forwardOf === '')
   );
+}
+
+/** Preparing a message converts its Markdown, so other callers get a turn between such messages. */
+async function prepareChunk<T>(
+  chunk: readonly Plain<SendMessageRequest>[],
+  prepare: (request: Plain<SendMessageRequest>) => Promise<T>,
+): Promise<PromiseSettledResult<T>[]> {
+  if (chunk.every(({ markdown }) => markdown === '')) return Promise.allSettled(chunk.map(prepare));
+  // A rejection needs its handler before the next pause.
+  const started = await mapInSlices(chunk, (request) => Promise.allSettled([prepare(request)]));
+  return (await Promise.all(started)).flat();
 }
 
 async function prepareMessage(
