@@ -927,7 +927,7 @@ ReadTopicRequest.from: Where a new group starts: \`earliest\` for the oldest ret
 ReadTopicRequest.member: The name of one of several consumers that share the group's shards, in the same format as \`group\`. A member loses its share if it neither reads nor renews for 7 s. Its reads wait at most 2 s.
 ReadTopicResponse.position: The position after the last event. Commit it once you have processed the events.
 SubscribeTopicRequest.from: Same as in ReadTopicRequest.
-SubscribeTopicRequest.progressTimeoutMs: A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to 3,600,000. The default starts at 60,000, and grows after a late commit.
+SubscribeTopicRequest.progressTimeoutMs: A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to 3,600,000. The default of 60,000 applies only if the group commits every page, and grows after a late commit.
 SubscribeTopicResponse.position: The position after the last event. Commit it once you have processed the events.
 TopicEvent.eventId: A redelivered event has the same ID.
 TopicEvent.key: Identifies a conversation, user or file. Events with the same key are delivered in order.

@@ -151,7 +151,7 @@ export type SubscribeTopicRequest = Message<"parley.events.v1.SubscribeTopicRequ
 
   /**
    * A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to
-   * 3,600,000. The default starts at 60,000, and grows after a late commit.
+   * 3,600,000. The default of 60,000 applies only if the group commits every page, and grows after a late commit.
    *
    * @generated from field: int64 progress_timeout_ms = 5;
    */
