@@ -10,7 +10,8 @@ async function* generate(messages, stopped) {
       body: JSON.stringify({ model: MODEL, messages, stream: true }),
       signal: AbortSignal.any([stopped, AbortSignal.timeout(300_000)]),
     });
-    if (!response.ok) throw new Error(`HTTP ${response.status}: ${await response.text()}`);
+    if (!response.ok || /json|html/.test(response.headers.get('content-type')))
+      throw new Error(`HTTP ${response.status}: ${await response.text()}`);
     let lines = [''];
     for await (const text of response.body.pipeThrough(new TextDecoderStream())) {
       lines = (lines.at(-1) + text).split('\n');
@@ -35,6 +36,5 @@ await parley.consumeEvents(consumer, async ({ type, eventId, key, data }) => {
   const reply = { conversation: `parley:${key}`, threadRoot: Number(data.threadRoot ?? 0) };
   const tokens = (stopped) => generate([{ role: 'user', content: data.content }], stopped);
   const sent = parley.streamMessage({ ...reply, sender: 'agent', idempotencyKey: eventId }, tokens);
-  // After a temporary error, the process exits and the question is delivered again.
   await sent.catch((error) => (error.retryable ? Promise.reject(error) : console.error(error)));
 });

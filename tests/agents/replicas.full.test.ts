@@ -216,6 +216,7 @@ describe('an agent with two replicas', function () {
       if (++calls === 1) response.writeHead(500).end('overloaded');
       else if (calls === 2)
         response.write(encodeChunk({ content: 'Half' }), () => response.destroy());
+      else if (calls === 3) response.setHeader('content-type', 'text/html').end('<p>Sign in</p>');
       else response.end(encodeStream('**Paris**'));
     });
     await once(model.listen(0, '127.0.0.1'), 'listening');
@@ -234,16 +235,16 @@ describe('an agent with two replicas', function () {
         body: '@Agent?',
         entities: [{ type: 'mention', offset: 0, length: 6, userId: 'agent' }],
       };
-      for (const text of [{ body: 'Not for the agent' }, mention, mention, mention])
+      for (const text of [{ body: 'Not for the agent' }, mention, mention, mention, mention])
         await app.backend.call('POST messages', {
           conversation: 'help',
           sender: 'ana',
           body: { message: { text } },
         });
-      await waitFor(async () => (await listAnswers(app, 'help/messages')).length >= 3);
-      const [failed, cut, answer] = await listAnswers(app, 'help/messages');
-      for (const text of [failed, cut]) assert.match(text?.body ?? '', /Sorry/);
-      assert.deepEqual([answer?.body, answer?.entities?.[0]?.type, calls], ['Paris', 'bold', 3]);
+      await waitFor(async () => (await listAnswers(app, 'help/messages')).length >= 4);
+      const [failed, cut, page, answer] = await listAnswers(app, 'help/messages');
+      for (const text of [failed, cut, page]) assert.match(text?.body ?? '', /Sorry/);
+      assert.deepEqual([answer?.body, answer?.entities?.[0]?.type, calls], ['Paris', 'bold', 4]);
     } finally {
       agent.kill('SIGKILL');
       model.close().closeAllConnections();
