@@ -9,6 +9,9 @@ import { HEARTBEAT_MS, PARTS, UNITS, sumBy } from './capacity/work.ts';
 import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
 import { pluralize, formatTable } from './output.ts';
 
+/** The most that one gateway thread has held within 100 ms (docs/operate/sizing.md). */
+const MEASURED_THREAD_CONNECTIONS = 6000;
+
 const LIMITS: Readonly<Record<MachineLimit, string>> = {
   gateway: 'the gateway threads (PARLEY_GATEWAY_THREADS)',
   store: 'the store thread (one per node)',
@@ -150,6 +153,11 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
     );
   if (plan.fits && plan.machines < 3)
     lines.push('To survive the loss of a machine, use three machines.');
+  const threadConnections = plan.connections / plan.nodes / plan.gatewayThreads;
+  if (plan.fits && threadConnections > MEASURED_THREAD_CONNECTIONS)
+    lines.push(
+      `Each gateway thread holds ${formatApproximate(threadConnections)} connections. Above ${formatExact(MEASURED_THREAD_CONNECTIONS)}, garbage collection may raise the P99 past 100 ms, so run a load test, or add nodes or gateway threads.`,
+    );
   if (
     plan.nodes > 1 &&
     (plan.fits || !isFound) &&

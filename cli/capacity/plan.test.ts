@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { formatPlan } from '../capacity-report.ts';
 import { readBundledCosts, type Costs, type UserCosts } from './costs.ts';
 import { addHeadroom, predictResidentBytes } from './node-memory.ts';
 import { DEFAULT_CLUSTER, planCapacity, type Plan } from './plan.ts';
@@ -29,6 +30,19 @@ describe('a plan and the sustained benchmark', () => {
     );
     const { memoryBytes } = planIdleNode(changeCosts({ bytes }), 100, 3);
     assert.ok(Math.abs(memoryBytes - addHeadroom(resident)) < 1e6, `${memoryBytes} bytes`);
+  });
+
+  it('warn about more connections per gateway thread than a run has held', () => {
+    const hasWarning = (users: number, gatewayThreads: number): boolean => {
+      const habits = { ...DEFAULT_USAGE, onlineShare: 1, messagesEach: 1 };
+      const node = { nodes: 1, shards: undefined, gatewayThreads };
+      const request = { ...DEFAULT_CLUSTER, ...node, users, habits, costs: readBundledCosts() };
+      return formatPlan(planCapacity(request), request).includes('past 100 ms');
+    };
+    assert.deepEqual(
+      [hasWarning(6000, 1), hasWarning(6001, 1), hasWarning(6001, 2)],
+      [false, true, false],
+    );
   });
 
   it('differ in token refreshes, which need a TLS handshake only on real devices', () => {
