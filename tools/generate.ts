@@ -137,6 +137,7 @@ async function main(): Promise<void> {
     ['clients/react/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
     ['clients/sdk/src/protocol/mention-entities.ts', generateCopy('core/mention-entities.ts')],
     ['clients/sdk/src/protocol/notification-rules.ts', generateCopy('core/notification-rules.ts')],
+    ['clients/sdk/src/protocol/call-record.ts', generateCopy('core/call-record.ts')],
     ['clients/sdk/src/protocol/message-summary.ts', generateCopy('core/message-summary.ts')],
     ['clients/sdk/src/protocol/quiet-time.ts', generateCopy('core/quiet-time.ts')],
     ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],

@@ -1,4 +1,5 @@
 /** Decides where a call rings, and keeps a call that rang nobody from notifying anyone as a missed call. */
+import { CALL_SCHEMA } from '../../core/call-record.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -19,7 +20,7 @@ export function shouldRing(conversation: {
 
 /** A missed call is the only call message that is not silent. */
 export function isMissedCall(content: Content | undefined): boolean {
-  return content?.message?.custom?.schema === 'parley.call/1' && !content.message.silent;
+  return content?.message?.custom?.schema === CALL_SCHEMA && !content.message.silent;
 }
 
 /** Returns a silent copy if calls in the conversation do not ring. Clients of 0.3.0 report every unanswered call as missed. */

@@ -13,6 +13,13 @@ export type Messages = {
     sound: string;
     file: string;
     voiceMessage: string;
+    call: {
+      started: (video: boolean) => string;
+      missed: (video: boolean) => string;
+      ended: string;
+      declined: string;
+      failed: string;
+    };
     photoCount: (count: number) => string;
     fileCount: (count: number) => string;
     reminder: string;

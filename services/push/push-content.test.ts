@@ -37,6 +37,18 @@ describe('notification content', () => {
     assert.deepEqual(bodies, ['📷 Photo', '📷 Foto', '📷 Photo']);
   });
 
+  it('translates a missed call, and shows the text of an unknown call event', () => {
+    const bodies = ['missed video 0', 'parked video 0'].map((data) => {
+      const custom = { schema: 'parley.call/1', data: btoa(data) };
+      const message = messages.fromJson({
+        content: { message: { text: { body: 'Text' }, custom } },
+      });
+      const context = createContext('', { message, language: 'de' });
+      return buildPushMessage(context, { preview: 'full' }).body;
+    });
+    assert.deepEqual(bodies, ['Verpasster Videoanruf', 'Text']);
+  });
+
   it('includes only as much as the device is configured to show', () => {
     const direct = createContext('hi');
     assert.deepEqual(getTitleAndBody(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);

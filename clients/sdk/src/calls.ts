@@ -8,5 +8,5 @@ export type {
   CallState,
   InputKind,
 } from './calls/call-interface.ts';
-export { parseCallMessage, formatCallDuration } from './calls/call-message.ts';
+export { parseCallMessage, formatCallDuration } from './protocol/call-record.ts';
 export { openCalls } from './calls/call-directory.ts';

@@ -153,6 +153,8 @@ export interface ConversationRow {
     /** The first attachment, if the message has no text. */
     readonly file?: Attachment;
     readonly attachments?: readonly Attachment[];
+    /** Set only for a call's message, so that `summarizeMessage` can translate it. */
+    readonly custom?: { readonly schema: string; readonly data: string };
     readonly deleted: boolean;
     readonly timeMs: number;
     readonly state?: Store<SendState>;

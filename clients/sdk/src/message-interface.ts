@@ -81,6 +81,8 @@ export interface Quote {
   /** The first attachment, if the message does not have any text. */
   readonly file?: Attachment;
   readonly attachments?: readonly Attachment[];
+  /** Set only for a call's message, so that `summarizeMessage` can translate it. */
+  readonly custom?: { readonly schema: string; readonly data: string };
   readonly deleted?: boolean;
   /** Set if the message is a thread reply. */
   readonly threadRoot?: Sequence;

@@ -8,7 +8,7 @@ import { Button, Label } from '../ui/controls.tsx';
 import { describeReason } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { formatTime } from '../ui/time.ts';
-import { findMissingFeature, isPhoto, summarize } from './content.ts';
+import { findMissingFeature, getBubbleText, isPhoto, summarize } from './content.ts';
 import { FormattedText } from './formatted-text.tsx';
 import { Receipt } from './receipt.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -27,7 +27,7 @@ export function Bubble({ conversation, row, isContinuation, onActions, onJump }:
   const sender = useName(row.sender);
   const { mine, quote, content = {} } = row;
   const missing = findMissingFeature(content);
-  const text = content.text?.body ? content.text : { body: content.fallback ?? '' };
+  const text = getBubbleText(content);
   const pending = row.pending ?? row.change;
   const showsSender = !mine && !isContinuation && row.sender !== conversation.info.get().peer;
   return (

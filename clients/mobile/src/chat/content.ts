@@ -36,6 +36,11 @@ export function findMissingFeature({
   return file.waveform ? strings.voiceMessages : strings.files;
 }
 
+export function getBubbleText(content: TextMessage): NonNullable<TextMessage['text']> {
+  if (content.custom?.schema === 'parley.call/1') return { body: summarize(content) };
+  return content.text?.body ? content.text : { body: content.fallback ?? '' };
+}
+
 export function summarize(source: SummarySource & { readonly deleted?: boolean }): string {
   return source.deleted
     ? strings.messageDeleted

@@ -12,6 +12,13 @@ export type Messages = {
   sound: string;
   file: string;
   voiceMessage: string;
+  call: {
+    started: (video: boolean) => string;
+    missed: (video: boolean) => string;
+    ended: string;
+    declined: string;
+    failed: string;
+  };
   photoCount: (count: number) => string;
   fileCount: (count: number) => string;
   localNetworkHint: string;

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 633;
+export const MESSAGE_COUNT = 634;
 
 export type Messages = {
   emojiData: string;
@@ -320,6 +320,7 @@ export type Messages = {
     started: (video: boolean) => string;
     missed: (video: boolean) => string;
     unanswered: (video: boolean) => string;
+    declined: string;
     declinedByPeer: string;
     declinedByYou: string;
     inCall: (first: string, second: string, count: number) => string;

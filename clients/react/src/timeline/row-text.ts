@@ -28,8 +28,9 @@ export function getRowSummary(row: MessageRow, client: Client): string {
 
 /** Returns the text for screen readers, with mentions resolved to user names. */
 export function getSpokenText(row: MessageRow, client: Client): string {
-  const { text } = row.content ?? {};
+  const { text, custom } = row.content ?? {};
   if (row.deleted || !text?.body) return getRowText(row);
+  if (custom?.schema === 'parley.call/1') return getRowSummary(row, client);
   const spoken = toPlainLine(text, (userId) => getDisplayName(client.people.get(userId).get()));
   return [describeFiles(row.content), spoken].filter((part) => part !== '').join(', ');
 }

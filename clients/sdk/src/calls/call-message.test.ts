@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { createCallMessage, formatCallDuration, parseCallMessage } from './call-message.ts';
+import { formatCallDuration, parseCallMessage } from '../protocol/call-record.ts';
+import { ENGLISH_LABELS, summarizeMessage } from '../protocol/message-summary.ts';
+import { toQuote } from '../views/timeline-rows.ts';
+import { createCallMessage } from './call-message.ts';
 
 describe('call messages', () => {
   it('round-trip, have text for other clients, and notify only if the call was missed', () => {
@@ -14,6 +17,25 @@ describe('call messages', () => {
         assert.equal(content.silent === true, event !== 'missed');
       }),
     );
+  });
+
+  it('are quoted with the labels for calls, or with their text if there are none', () => {
+    const call = {
+      started: (video: boolean) => `S ${video}`,
+      missed: (video: boolean) => `M ${video}`,
+      ended: 'E',
+      declined: 'D',
+      failed: 'F',
+    };
+    const summaries = (['started', 'missed', 'ended', 'declined', 'failed'] as const).map(
+      (event) => {
+        const message = createCallMessage({ event, video: event === 'missed', seconds: 65 });
+        const quote = toQuote({ sequence: 1, content: { message } }, 1);
+        assert.equal(summarizeMessage(quote, ENGLISH_LABELS), message.text?.body);
+        return summarizeMessage(quote, { ...ENGLISH_LABELS, call });
+      },
+    );
+    assert.deepEqual(summaries, ['S false', 'M true', 'E (1:05)', 'D', 'F']);
   });
 
   it('ignore malformed data', () => {

@@ -17,7 +17,8 @@ import type {
   JoinOptions,
   Participant,
 } from './call-interface.ts';
-import { type CallMessage, createCallMessage } from './call-message.ts';
+import type { CallMessage } from '../protocol/call-record.ts';
+import { createCallMessage } from './call-message.ts';
 import { coalesce } from './coalesce.ts';
 import { LocalMedia } from './local-media.ts';
 import { PeerMesh } from './peer-mesh.ts';

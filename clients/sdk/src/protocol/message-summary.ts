@@ -1,5 +1,6 @@
 // Copied from core/message-summary.ts by `npm run generate`; do not edit.
 /** Summarizes a message on one line without markup, for pushes, emails, lists and quotes. It also runs in Hermes. */
+import { type CallSource, formatCallDuration, parseCallMessage } from './call-record.ts';
 
 interface SummaryEntity {
   readonly type?: string;
@@ -15,7 +16,7 @@ interface SummaryFile {
 }
 
 /** A message's content, or one of the SDK's previews, in which `text` is a string. */
-export interface SummarySource {
+export interface SummarySource extends CallSource {
   readonly text?:
     | string
     | { readonly body: string; readonly entities?: readonly SummaryEntity[] }
@@ -37,6 +38,14 @@ export interface SummaryLabels {
   /** Both counts are at least 2. */
   readonly photoCount: (count: number) => string;
   readonly fileCount: (count: number) => string;
+  /** Without these labels, a call's message is summarized by its English text. */
+  readonly call?: {
+    readonly started: (video: boolean) => string;
+    readonly missed: (video: boolean) => string;
+    readonly ended: string;
+    readonly declined: string;
+    readonly failed: string;
+  };
 }
 
 export interface SummaryPart {
@@ -90,6 +99,8 @@ export function toSummaryParts(
   source: SummarySource,
   labels: SummaryLabels = ENGLISH_LABELS,
 ): SummaryPart[] {
+  const call = describeCall(source, labels);
+  if (call) return [{ text: call }];
   const { text, poll, fallback = '', file, attachments = file ? [file] : [] } = source;
   const { body = '', entities = [] } =
     typeof text === 'string' ? { body: file ? '' : text, entities: source.entities } : (text ?? {});
@@ -101,6 +112,16 @@ export function toSummaryParts(
   if (attachments.length === 0) return parts;
   const files = describeFiles(attachments, labels, parts.length > 0 ? NAME_UNITS_MAX : Infinity);
   return mergeParts([{ text: parts.length > 0 ? `${files} · ` : files }, ...parts]);
+}
+
+function describeCall(source: CallSource, { call }: SummaryLabels): string | undefined {
+  const message = parseCallMessage(source);
+  if (!message || !call) return undefined;
+  const { event, video, seconds } = message;
+  if (event === 'started' || event === 'missed') return call[event](video);
+  return event === 'ended' && seconds > 0
+    ? `${call.ended} (${formatCallDuration(seconds)})`
+    : call[event];
 }
 
 function describeFiles(

@@ -3,6 +3,7 @@
  * timestamp, and are followed by the user's pending messages in the order they were written. Unchanged rows keep their
  * object identity, so a view only re-renders the rows that changed.
  */
+import { CALL_SCHEMA } from '../protocol/call-record.ts';
 import type {
   HoleRow,
   MessageRef,
@@ -138,17 +139,19 @@ interface Preview {
   /** Only set if the message does not contain any text. */
   readonly file?: Attachment;
   readonly attachments?: readonly Attachment[];
+  readonly custom?: { readonly schema: string; readonly data: string };
 }
 
 /** Returns the part of a message that is shown in previews and quotes. */
 export function toPreview(message: Message | undefined): Preview {
-  const { text, attachments = [], fallback, poll } = message?.content?.message ?? {};
+  const { text, attachments = [], fallback, poll, custom } = message?.content?.message ?? {};
   if (poll) return { text: `📊 ${poll.question}` };
   const [file] = attachments;
   const files = file && { attachments };
   if (text?.body) {
     const { body, entities } = text;
-    return { text: body, ...(entities && { entities }), ...files };
+    const call = custom?.schema === CALL_SCHEMA && { custom };
+    return { text: body, ...(entities && { entities }), ...files, ...call };
   }
   return file === undefined ? { text: fallback || '' } : { text: file.name ?? '', file, ...files };
 }
