@@ -1,6 +1,6 @@
 /** A user's names in the forms that member search compares, so that a search does not normalize any of them. */
 import type { UserId } from './ids.ts';
-import { foldText, splitName } from './name-search.ts';
+import { foldText, splitNameLoosely } from './name-search.ts';
 import { normalizeUnicode } from './normalize-unicode.ts';
 
 export interface UserNames {
@@ -33,7 +33,7 @@ export function indexName({ userId, username, displayName, isBot }: UserNames): 
     username,
     isBot,
     mention: name,
-    parts: ['', ...splitName(`${handle} ${name.slice(0, SEARCHED_UNITS_MAX)}`)].join(' '),
+    parts: ['', ...splitNameLoosely(`${name.slice(0, SEARCHED_UNITS_MAX)} ${handle}`)].join(' '),
     sortKey: [foldText(name).slice(0, units).padEnd(units), userId].join(''),
   };
 }

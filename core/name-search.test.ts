@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { foldText, matchesName, splitName, splitQuery } from './name-search.ts';
+import { broadenQuery, foldText, matchesName, splitName, splitQuery } from './name-search.ts';
 
 describe('searching for names', () => {
   it('finds users however their names are typed', () => {
@@ -40,6 +40,10 @@ describe('searching for names', () => {
       ['أحمد علی', 'احمد', 'علي'],
       ['ﬁona ＡＮＮ', 'fiona', 'ann'],
       ['王小明', '小明', '王', '明'],
+      ['山田 太郎', '山田太郎', '山田太', '太郎 山田'],
+      ['山田\u3000サクラ', '山田さくら', 'さく', 'ｻｸﾗ'],
+      ['ごとう ゆき', 'ゴトウユキ', 'ｺﾞﾄｳ'],
+      ['김 철수', '김철수'],
       ['김철수', '철수', '철수'.normalize('NFD')],
       ['Ana 🦊', '🦊', 'ana'],
       ['AC/DC', 'acdc', 'ac/dc', 'dc'],
@@ -59,6 +63,9 @@ describe('searching for names', () => {
       ['alley', 'O’Malley'],
       ['ruiz ana', 'Jean Ruiz'],
       ['jean', ''],
+      ['山太', '山田 太郎'],
+      ['カトウ', 'がとう'],
+      ['anar', 'Ana Ray'],
       ['小王', '王小明'],
     ] as const)
       assert.ok(!matchesName(query, name), `${query} finds ${name}`);
@@ -70,6 +77,13 @@ describe('searching for names', () => {
     for (const query of ['', '  ', '%', '_', '-', '\u200b'])
       assert.deepEqual(splitQuery(query), []);
     assert.deepEqual(splitQuery('Ruiz, Jean jean'), ['ruiz', 'jean']);
+  });
+
+  it('broadens only queries in scripts without spaces, and leaves the indexed parts unchanged', () => {
+    assert.deepEqual(broadenQuery('Jörg O’Malley'), []);
+    assert.deepEqual(broadenQuery('山'), []);
+    assert.deepEqual(broadenQuery('山田ゆき'), ['山 田 ゆ き', '山 田 ユ キ']);
+    assert.deepEqual(splitName('山田 ユキ'), ['田', '山田', 'キ', 'ユキ']);
   });
 
   it('splits a name into the parts that a query word can prefix-match', () => {

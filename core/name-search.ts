@@ -28,6 +28,8 @@ const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LETTER = new RegExp(`[${Object.keys(LETTERS).join('')}]`, 'gu');
 /** Scripts at or above this code point do not use spaces between words, so a part may start at any character. */
 const FIRST_UNSPACED = '\u2e80';
+const SPACE_BEFORE_UNSPACED = / (?=[\u2e80-\uffff])/g;
+const KATAKANA_OFFSET = 0x60;
 
 /** Normalizes text so that different ways of typing it compare equal. Word boundaries are preserved. */
 export function foldText(text: string): string {
@@ -44,14 +46,50 @@ export function splitQuery(query: string): readonly string[] {
 /**
  * Returns the strings that query words are prefix-matched against: each part of the name, concatenated with any parts
  * that are attached to its end. For example, `O’Malley` yields `omalley` and `malley`, `Jean-Luc` yields `jeanluc` and
- * `luc`, and `Müller` yields `muller` and `mueller`.
+ * `luc`, and `Müller` yields `muller` and `mueller`. Indexes store these parts, so a change requires reindexing.
  */
 export function splitName(name: string): readonly string[] {
+  return listParts(name, false);
+}
+
+/** Like `splitName`, but for comparing in memory: `山田 サクラ` also yields `山田さくら`. */
+export function splitNameLoosely(name: string): readonly string[] {
+  return listParts(name, true).map(toHiragana);
+}
+
+/** Returns the words to compare with the parts from `splitNameLoosely`. */
+export function splitQueryLoosely(query: string): readonly string[] {
+  return splitQuery(query).map(toHiragana);
+}
+
+/**
+ * Returns up to three more queries for an index of `splitName` parts: the query's separate characters as typed, in
+ * hiragana and in katakana. Check their results with `matchesName`.
+ */
+export function broadenQuery(query: string): readonly string[] {
+  const typed = splitQuery(query).join(' ');
+  const spaced = Array.from(typed, (each) => (each >= FIRST_UNSPACED ? ` ${each}` : each)).join('');
+  const forms = [spaced, toHiragana(spaced), shiftKana(spaced, /[ぁ-ゖ]/g, KATAKANA_OFFSET)];
+  const queries = new Set(forms.map((form) => splitQuery(form).join(' ')));
+  return [...queries].filter((each) => each !== typed);
+}
+
+function toHiragana(text: string): string {
+  return shiftKana(text, /[ァ-ヶ]/g, -KATAKANA_OFFSET);
+}
+
+function shiftKana(text: string, kana: RegExp, offset: number): string {
+  return text.replace(kana, (each) => String.fromCharCode(each.charCodeAt(0) + offset));
+}
+
+function listParts(name: string, joinsUnspaced: boolean): string[] {
+  const fold = (text: string): string =>
+    joinsUnspaced ? foldText(text).replace(SPACE_BEFORE_UNSPACED, '-') : foldText(text);
   const found = new Set<string>();
   const written = name.toLowerCase().normalize('NFC');
   const other = written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
-  collectParts(foldText(name), found);
-  if (other !== written) collectParts(foldText(other), found);
+  collectParts(fold(name), found);
+  if (other !== written) collectParts(fold(other), found);
   return [...found];
 }
 
@@ -71,6 +109,6 @@ function collectParts(name: string, found: Set<string>): void {
 
 /** Whether the query matches a user or conversation with these names. An empty query matches everything. */
 export function matchesName(query: string, ...names: readonly string[]): boolean {
-  const parts = names.flatMap(splitName);
-  return splitQuery(query).every((word) => parts.some((part) => part.startsWith(word)));
+  const parts = names.flatMap(splitNameLoosely);
+  return splitQueryLoosely(query).every((word) => parts.some((part) => part.startsWith(word)));
 }

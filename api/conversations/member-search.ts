@@ -7,7 +7,7 @@ import { ROLE } from '../../core/facts.ts';
 import { USER_IDS_MAX } from '../../core/field-limits.ts';
 import { foldMention, type IndexedName, SORT_KEY_UNITS } from '../../core/indexed-name.ts';
 import { UNSPACED_SCRIPTS } from '../../core/markup/parser.ts';
-import { splitQuery } from '../../core/name-search.ts';
+import { splitQueryLoosely } from '../../core/name-search.ts';
 import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
 import { parseAddress, toUserIds } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -138,7 +138,7 @@ function* readProfiles<T extends NamedMember>(
 function rankMembers(members: readonly NamedMember[], text: string): (NamedMember & Position)[] {
   const username = foldMention(text).trim().replace(/^@/, '');
   if (username === '') return members.map(({ name, role }) => ({ name, role, rank: role }));
-  const words = splitQuery(text).map((word) => ` ${word}`);
+  const words = splitQueryLoosely(text).map((word) => ` ${word}`);
   const matches = ({ name }: NamedMember): boolean =>
     name.username === username ||
     (words.length > 0 && words.every((word) => name.parts.includes(word)));

@@ -120,6 +120,7 @@ describe('profiles on PostgreSQL', () => {
     await make('zoe', 'Mary Ann');
     await make('li', '').catch(() => undefined);
     await make('wei_1', '王小明');
+    await make('yamada', '山田 サクラ');
     const caller = toCaller((await fixture.signUp('searcher')).tokens);
     const find = async (query: string, pageSize?: number): Promise<string[]> => {
       const request = pageSize === undefined ? { query } : { query, pageSize };
@@ -136,6 +137,9 @@ describe('profiles on PostgreSQL', () => {
     assert.deepEqual(await find('brien'), ['x.ann-9']);
     assert.deepEqual(await find('crew'), ['x.ann-9']);
     assert.deepEqual(await find('小明'), ['wei_1']);
+    for (const query of ['山田サクラ', '山田さく', 'さくら'])
+      assert.deepEqual(await find(query), ['yamada']);
+    assert.deepEqual(await find('くさ'), []);
     assert.deepEqual(await find('wei_'), ['wei_1']);
     for (const none of ['_', '%', '%ei', 'w_i', 'oanna']) assert.deepEqual(await find(none), []);
     await assertRejected(fixture.node.identity.searchUsers(caller, { query: 'a\0' }), 'BAD_TEXT');

@@ -1,4 +1,5 @@
 /** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
+import { broadenQuery } from '../../../../core/name-search.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import type { UserNames } from '../../../../core/indexed-name.ts';
 import type { DisabledFilter, Seen } from '../contract.ts';
@@ -360,13 +361,30 @@ export class PgAccounts {
     limit: number,
     includeDisabled = false,
   ): Promise<readonly AccountRow[]> {
+    const found = new Map<string, AccountRow>();
+    for (const lookup of [query, ...broadenQuery(query)]) {
+      for (const account of await this.#searchIndex(lookup, query, limit, includeDisabled))
+        if (lookup === query || rankMatch(query, account) !== undefined)
+          found.set(account.userId, account);
+      if (found.size >= limit) break;
+    }
+    return [...found.values()].slice(0, limit);
+  }
+
+  /** `lookup` selects the candidates, and `query` ranks them. */
+  async #searchIndex(
+    lookup: string,
+    query: string,
+    limit: number,
+    includeDisabled: boolean,
+  ): Promise<readonly AccountRow[]> {
     const clear = this.#database.query(SEARCH, [
-      ...buildSearchValues(query, limit),
+      ...buildSearchValues(lookup, limit),
       includeDisabled,
     ]);
     if (!this.#encryption.isOn) return (await clear).map((row) => this.#toAccount(row));
     const { sealer } = this.#encryption;
-    const { username, words } = hashQuery(sealer, query);
+    const { username, words } = hashQuery(sealer, lookup);
     const key = hashUsername(sealer, query.trim().toLowerCase());
     const values = [key, username, words ?? null, limit * FOUND_PER_SHOWN, includeDisabled];
     const found = await this.#database.query(SEARCH_SEALED, values);

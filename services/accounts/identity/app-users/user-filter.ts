@@ -1,6 +1,6 @@
 /** Filters for an application's users. The index stores hashes of the terms, so their format must never change. */
 import { listCustomTerms } from '../../../../core/custom-filter.ts';
-import { matchesName, splitName, splitQuery } from '../../../../core/name-search.ts';
+import { splitName, splitQuery } from '../../../../core/name-search.ts';
 import { getCustomField } from '../profiles.ts';
 import { getAppRole } from './app-user-rules.ts';
 import type { AppUser } from './app-user-store.ts';
@@ -34,10 +34,16 @@ export function listFilterTerms({ name, role, customTerms }: UserFilter): readon
 
 export function matchesFilter(user: AppUser, { name, role, customTerms }: UserFilter): boolean {
   if (role !== '' && role !== getAppRole(user)) return false;
-  if (name !== '' && !matchesName(name, user.displayName)) return false;
+  if (name !== '' && !matchesIndexedParts(name, user.displayName)) return false;
   if (customTerms.length === 0) return true;
   const terms = listCustomTerms(getCustomField(user).custom);
   return customTerms.every((term) => terms.includes(term));
+}
+
+/** Stricter than `matchesName`, so that a scan finds the same users as the index. */
+function matchesIndexedParts(query: string, name: string): boolean {
+  const parts = splitName(name);
+  return splitQuery(query).every((word) => parts.some((part) => part.startsWith(word)));
 }
 
 function listPrefixTerms(word: string): string[] {
