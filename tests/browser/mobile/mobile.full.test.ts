@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
+import { LANGUAGES } from '../../../core/i18n/languages.ts';
 import { APP, installApp, runInApp } from './app-build.ts';
 import { testWebBuild } from './walkthrough.ts';
 
@@ -49,6 +50,12 @@ describe('the mobile app', () => {
     const requested = JSON.parse(readFileSync(path, 'utf8')) as Record<string, string>;
     for (const [name, version] of Object.entries(readDependencies('.')))
       assert.equal(version, requested[name]?.replace('~', '') ?? version, name);
+  });
+
+  it('declares every language to iOS', async () => {
+    const config = await runInApp('npm run -s expo -- config --json');
+    const languages = JSON.stringify(Object.keys(LANGUAGES));
+    assert.ok(config.includes(`"CFBundleLocalizations":${languages}`), config);
   });
 
   describe('the Android project', () => {

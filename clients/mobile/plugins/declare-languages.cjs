@@ -1,0 +1,7 @@
+/** iOS offers a per-app language setting and a right-to-left layout only for declared languages. */
+const { LANGUAGES } = require('../src/i18n/languages.ts');
+
+module.exports = (config) => {
+  config.ios.infoPlist.CFBundleLocalizations = Object.keys(LANGUAGES);
+  return config;
+};
