@@ -55,6 +55,7 @@ import { FormatToolbar } from './format-toolbar.tsx';
 import { MentionList } from './mention-list.tsx';
 import { StagedList } from '../media/staged-list.tsx';
 import { StagedPreviewNote } from './staged-preview-note.tsx';
+import { useAction } from '../ui/use-action.ts';
 import { isImeKey } from '../ui/ime.ts';
 
 interface ComposerProps {
@@ -194,9 +195,8 @@ function ClosedComposer({ closed, info }: { closed: string; info: Info }): React
 function Unblock({ userId }: { userId: string }): ReactNode {
   const { people: users } = useClient();
   const notify = useToast();
-  const free = (): void => {
-    users.setContact(userId, 'none').catch((error: unknown) => notify(describeError(error)));
-  };
+  const { run } = useAction((error) => notify(describeError(error)));
+  const free = (): void => run(() => users.setContact(userId, 'none'));
   return (
     <button type="button" className="link-button" onClick={free}>
       {strings.unblock}
