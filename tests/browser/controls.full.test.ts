@@ -127,6 +127,27 @@ describe('the controls of the web client', () => {
     await page.locator('.document', { hasText: 'song.wav' }).waitFor();
   });
 
+  it('take one photo and send one recording, although encoding takes time', async () => {
+    const clickTwice = (selector: string): Promise<void> =>
+      page.locator(selector).evaluate((control: HTMLElement) => {
+        control.click();
+        control.click();
+      });
+    const sounds = page.locator('.row .sound');
+    const earlier = await sounds.count();
+    await button('Record a voice message').click();
+    await page.locator('.recording-meter i').nth(5).waitFor();
+    await clickTwice('.voice .send:enabled');
+    await sounds.nth(earlier).waitFor();
+    await button('Attach and more').click();
+    await page.getByRole('menuitem', { name: 'Take a photo' }).click();
+    await clickTwice('.sheet-foot .primary:enabled');
+    await page.locator('.staged img[data-ready=true]').first().waitFor();
+    const photos = await page.locator('.staged li').count();
+    assert.deepEqual([photos, (await sounds.count()) - earlier], [1, 1]);
+    await page.locator('.staged li button').click();
+  });
+
   it('announce a DM that is not open', async () => {
     const { userId } = await logIn(fixture.server.url, ana.username);
     await angel.client.direct(userId).send({ text: { body: 'Ahoy' } }).accepted;

@@ -1,6 +1,7 @@
 /** Takes a photo with the computer's camera. Phones offer their own camera through the file picker. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { FooterButton, Sheet } from '../ui/sheet.tsx';
+import { useAction } from '../ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface CameraProps {
@@ -31,13 +32,13 @@ export function CameraSheet({ onCapture, onClose }: CameraProps): ReactNode {
       end();
     };
   }, []);
-  const shoot = (): void => {
-    if (video.current === null) return;
-    void capturePhoto(video.current).then((photo) => {
-      onCapture(photo);
+  const { run } = useAction(() => setState('refused'));
+  const shoot = (): void =>
+    run(async () => {
+      if (video.current === null) return;
+      onCapture(await capturePhoto(video.current));
       onClose();
     });
-  };
   return (
     <Sheet
       title={strings.takePhoto}

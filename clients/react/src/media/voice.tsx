@@ -56,12 +56,13 @@ export function VoiceBar({ send, onClose }: VoiceProps): ReactNode {
     const { current } = recording;
     if (current === undefined) return;
     const durationMs = Math.round(performance.now() - current.beganMs);
-    current.recorder.addEventListener('stop', () => {
+    // A second click replaces this handler, so the recording is sent once.
+    current.recorder.onstop = () => {
       const type = current.recorder.mimeType.split(';')[0] ?? '';
       const blob = new Blob(current.chunks, { type });
       send({ blob, name: '', durationMs, waveform: computeWaveform(current.levels) });
       onClose();
-    });
+    };
     current.recorder.stop();
   };
   return (
