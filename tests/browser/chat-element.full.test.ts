@@ -380,6 +380,8 @@ describe('<parley-chat>', () => {
     await getPanel().getByRole('button', { name: 'Schließen' }).waitFor();
     await getPanel().waitFor();
     await getComposer(page).waitFor();
+    await setProperties({ language: 'ar' });
+    await page.locator('.composer:dir(rtl)').getByPlaceholder(/رسالة/).waitFor();
     assert.equal(tokenRequests, 1);
   });
 
