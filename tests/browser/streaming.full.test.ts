@@ -134,6 +134,8 @@ describe('a streamed answer in a browser', () => {
     await getThread(page)
       .getByRole('button', { name: /^Close/ })
       .click();
+    // Sending scrolls from the first unread message to the end.
+    await send(page, 'Show me the code.');
     const { tokens, write, result } = startAnswer();
     await write(`${'Wait a bit. '.repeat(20)}\n\n\`\`\`js\nretry();\n`, 'retry');
     for (const width of [1200, 390]) {
