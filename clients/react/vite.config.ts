@@ -1,6 +1,7 @@
 /** Builds the package as ES modules, with lazy chunks and without its dependencies. */
 import { join } from 'node:path';
 import { defineConfig } from 'vite';
+import { CSS_TARGET } from './css-target.ts';
 
 export default defineConfig({
   root: import.meta.dirname,
@@ -17,6 +18,7 @@ export default defineConfig({
     outDir: 'dist/esm',
     target: 'es2023',
     minify: false,
+    cssTarget: CSS_TARGET,
     cssMinify: true,
     lib: { entry: { index: join(import.meta.dirname, 'src/index.ts') }, formats: ['es'] },
     rolldownOptions: { external: /^[\w@][^:]*$/, output: { banner: "'use client';" } },

@@ -6,13 +6,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { build, defineConfig, type Plugin } from 'vite';
+import { CSS_TARGET } from './css-target.ts';
 import { pickStrings } from './pick-strings.ts';
 import base from './vite.config.ts';
 
 const HASHED = 'parley-chat/[name]-[hash].js';
 const NOTICE = '/*! Parley, Apache-2.0. Third-party licenses: licenses.txt on this server */';
 const FRAME_KEYS = 'chat close unread loading chatNotLoaded tryAgain chatUpdated reload';
-const OPTIONS = { emptyOutDir: false, target: 'es2023', cssMinify: true };
+const OPTIONS = { emptyOutDir: false, target: 'es2023', cssTarget: CSS_TARGET, cssMinify: true };
 
 export default defineConfig({
   ...base,

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import { build, defineConfig, type Plugin } from 'vite';
+import { CSS_TARGET } from '../react/css-target.ts';
 import { pickStrings } from '../react/pick-strings.ts';
 import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 
@@ -27,6 +28,7 @@ export default defineConfig({
     outDir: 'dist',
     emptyOutDir: true,
     target: 'es2023',
+    cssTarget: CSS_TARGET,
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     sourcemap: false,

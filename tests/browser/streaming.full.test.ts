@@ -148,4 +148,13 @@ describe('a streamed answer in a browser', () => {
     tokens.end();
     await result;
   });
+
+  it('keeps right-to-left text next to its author', async () => {
+    const { tokens, write, result } = startAnswer();
+    await write('مرحبا', 'مرحبا');
+    const text = await page.locator('.streaming .flow').boundingBox();
+    assert.ok(text && text.x + text.width < 200, JSON.stringify(text));
+    tokens.end();
+    await result;
+  });
 });
