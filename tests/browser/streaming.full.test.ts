@@ -42,7 +42,7 @@ describe('a streamed answer in a browser', () => {
     await send(page, 'How do I retry?');
     const list = bot.conversations({ filter: 'all' });
     chat = bot.conversation(
-      (await waitFor(() => list.get().rows.find(({ unread }) => unread > 0))).id,
+      (await waitFor(() => list.get().rows.find(({ kind }) => kind === 'direct'))).id,
     );
   });
   after(() => Promise.all([bot?.stop(), fixture.stop()]));
