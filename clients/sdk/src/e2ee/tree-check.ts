@@ -4,7 +4,6 @@
  */
 import type { GroupContext } from 'ts-mls/groupContext.js';
 import { type LeafNode, verifyLeafNodeSignature } from 'ts-mls/leafNode.js';
-import { verifyParentHashes } from 'ts-mls/parentHash.js';
 import type { RatchetTree } from 'ts-mls/ratchetTree.js';
 import { treeHashRoot } from 'ts-mls/treeHash.js';
 import {
@@ -18,6 +17,7 @@ import {
 import { constantTimeEqual } from 'ts-mls/util/constantTimeCompare.js';
 import { toBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
+import { hasValidParentHashes } from './parent-hashes.ts';
 import type { Suite } from './suite.ts';
 
 /** Rejects with CORRUPT_ENTRY. */
@@ -50,7 +50,7 @@ export async function checkTree(
     verifyLeafNodeSignature(leaf, context.groupId, at, suite.signature),
   );
   assertValid((await Promise.all(signed)).every(Boolean), 'invalid leaf signature');
-  assertValid(await verifyParentHashes(tree, suite.hash), 'invalid parent hash');
+  assertValid(await hasValidParentHashes(tree, suite.hash), 'invalid parent hash');
   const hash = await treeHashRoot(tree, suite.hash);
   assertValid(constantTimeEqual(hash, context.treeHash), 'invalid tree hash');
 }
