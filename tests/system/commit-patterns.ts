@@ -22,6 +22,12 @@ const CASES = [
   ['hangs on its first event', 'a1 b1 B b1 B 61', true],
   ['hangs after commits that were 25 s apart', 'a1 A 25 a1 A 40 a1 61', true],
   ['pauses after commits that were 31 s apart', 'a1 A 31 a1 A 40 a1 61', false],
+  ['is as slow as it was before', 'a1 A a1 A 9 a1 1000 A 9 a1 1000', false],
+  [
+    'hangs for an hour, after a hang that lasted all night',
+    'a1 A a1 A 9 a1 50000 A 9 a1 3601',
+    true,
+  ],
 ] as const;
 
 export function describeCommitPatterns(getFixture: () => ApplicationsFixture): void {
@@ -31,12 +37,25 @@ export function describeCommitPatterns(getFixture: () => ApplicationsFixture): v
     after(() => database.stop());
     for (const [behavior, script, yields] of CASES)
       it(`a member ${yields ? 'loses' : 'keeps'} its share if it ${behavior}`, async () =>
-        assert.equal(await replay(database, script), yields));
+        assert.equal(await (await replay(database, script)).shouldYield(), yields));
+
+    it('a member on standby returns when the member that replaced it hangs too', async () => {
+      const { shouldYield, remove } = await replay(database, 'a1 A a1 A 9 a1 b1 61');
+      await remove('a');
+      assert.equal(await shouldYield(), true);
+      await remove('idle');
+      assert.equal(await shouldYield(), false);
+    });
+
+    it('a member that commits in batches gets no longer timeout from a quiet night', async () => {
+      const { readTimeoutSeconds } = await replay(database, 'a1 50000 a1 A');
+      assert.equal(await readTimeoutSeconds(), 60);
+    });
   });
 }
 
-/** Returns true if member a must yield afterward. */
-async function replay(database: Database, script: string): Promise<boolean> {
+/** Returns queries about member a's state afterward. */
+async function replay(database: Database, script: string) {
   const tables = new EventTables(database);
   const progress = new MemberProgress({ database, tables, isSupported: async () => true });
   const group = randomUUID();
@@ -64,5 +83,15 @@ async function replay(database: Database, script: string): Promise<boolean> {
       await progress.recordDelivery(group, stream, Number(step.slice(1)));
     }
   }
-  return progress.shouldYield(group, 'a', a);
+  const timeout = `select extract(epoch from timeout) as seconds from parley_events.streams
+    where name = $1 and member = $2`;
+  return {
+    shouldYield: () => progress.shouldYield(group, 'a', a),
+    readTimeoutSeconds: async () => Number((await run(timeout, 'a'))[0]?.['seconds']),
+    remove: (member: string) =>
+      run(
+        `delete from parley_consumers.workers where consumer = 'events ' || $1 and worker = $2`,
+        member,
+      ),
+  };
 }

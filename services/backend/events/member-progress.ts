@@ -32,6 +32,7 @@ const COMMIT_GAP = `(select min(commit_gap) from ${STREAMS}
 const MAY_DEFER = `(is_default and (delivered_at between committed_at and committed_at + ${COMMIT_GAP}) is true)`;
 const IS_OVERDUE = `(${IS_LATE} and (not is_default
   or (${COMMIT_GAP} is not null and not skips_pages and not ${MAY_DEFER})))`;
+const GROWN_TIMEOUT = `least(2 * (now() - progress_at), interval '${PROGRESS_TIMEOUT_MS.max} ms')`;
 const LEASE_END = buildLeaseEnd(LEASE_MS);
 
 export class MemberProgress {
@@ -71,7 +72,10 @@ export class MemberProgress {
     );
   }
 
-  /** A late commit shows that the member is slow rather than stuck, so a default timeout grows. */
+  /**
+   * A late commit shows that the member is slow rather than stuck, so a default timeout grows. A commit of several pages
+   * does not, because the member may have waited for more events.
+   */
   async recordCommit(group: string, { streamId, page }: StreamPage): Promise<void> {
     await this.#query(
       'stream_commit',
@@ -79,7 +83,7 @@ export class MemberProgress {
          skips_pages = skips_pages or $3 > committed + 1,
          commit_gap = case when $3 = delivered and page_events = 1 and now() - committed_at <= ${COMMIT_GAP_MAX}
            then least(commit_gap, now() - committed_at) else commit_gap end,
-         timeout = case when is_default and ${IS_LATE} then 2 * (now() - progress_at) else timeout end
+         timeout = case when is_default and $3 = committed + 1 and ${IS_LATE} then ${GROWN_TIMEOUT} else timeout end
        where name = $1 and stream_id = $2 and committed < $3`,
       [group, streamId, page],
     );
@@ -102,7 +106,7 @@ export class MemberProgress {
     if (row?.['is_late'] === false) await this.#extendLeases(group, member);
   }
 
-  /** Returns true if the member is overdue, and the group is better served without it. */
+  /** Returns true if the member is overdue, and another member is not. */
   async shouldYield(group: string, member: string, { streamId }: StreamPage): Promise<boolean> {
     const [row] = await this.#query(
       'stream_check',
@@ -111,13 +115,10 @@ export class MemberProgress {
          from (select worker from ${LIVE_MEMBERS} and worker <> $2) w
            left join ${STREAMS} s on s.name = $1 and s.member = w.worker and ${IS_OPEN})
        update ${STREAMS} set seen_at = now() where name = $1 and stream_id = $3
-       returning ${IS_OVERDUE} as is_overdue,
-         exists (select from others where not is_overdue) as has_successor,
-         exists (select from others) and not exists (select from ${LIVE_MEMBERS} and worker = $2) as is_replaced`,
+       returning ${IS_OVERDUE} and exists (select from others where not is_overdue) as yields`,
       [group, member, streamId],
     );
-    if (row?.['is_overdue'] !== true) return false;
-    return row['has_successor'] === true || row['is_replaced'] === true;
+    return row?.['yields'] === true;
   }
 
   /** Does not rebalance, because the member is handling events. A member that has lost its shards does not rejoin. */
