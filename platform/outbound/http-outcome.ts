@@ -5,7 +5,7 @@ import type { CallOutcome } from './circuit-breaker.ts';
 
 /** One request can make a working service hang, close the connection or return invalid HTTP. */
 const INTERRUPTED =
-  /^(DEADLINE|TimeoutError|ECONNRESET|EPIPE|HPE_\w+|HTTPParserError|UND_ERR_(SOCKET|HEADERS_OVERFLOW|RES_\w+|(HEADERS|BODY)_TIMEOUT))$/;
+  /^(DEADLINE|TimeoutError|ECONNRESET|EPIPE|HPE_\w+|HTTPParserError|ERR_HTTP2_(STREAM|SESSION)_ERROR|UND_ERR_(SOCKET|INFO|HEADERS_OVERFLOW|RES_\w+|(HEADERS|BODY)_TIMEOUT))$/;
 
 export function classifyStatus(status: number): CallOutcome {
   if (status >= 200 && status < 300) return 'ok';

@@ -42,6 +42,8 @@ const DEADLINE_MS = 10_000;
 const CONNECT_MS = 8_000;
 /** TCP keepalive probes preserve a NAT's mapping, and close a dead connection while it is idle. */
 const PROBE_AFTER_MS = 10_000;
+/** Apple treats frequent reconnects as an attack. */
+const RECONNECT_INTERVAL_MS = 60_000;
 const RESPONSE_BYTES_MAX = 16_384;
 /** Beyond this limit, the least recently used origin loses its connections once its requests have ended. */
 const ORIGINS_MAX = 128;
@@ -56,7 +58,7 @@ const HTTP2 = {
   connections: 4,
   // Apple allows only one stream on a new connection. The pool retries the streams that Apple refuses.
   h2Options: { maxConcurrentStreams: 100 },
-  // Apple treats frequent reconnects as an attack.
+  // Apple asks providers to keep their connections open.
   keepAliveTimeout: 24 * 3_600_000,
 };
 const CLOSED_CODES: ReadonlySet<unknown> = new Set([
@@ -76,6 +78,7 @@ export class PooledHttp {
   /** Also includes the pools that are only finishing their requests. */
   readonly #open = new Set<Pool>();
   #lastUsed: Pool | undefined;
+  #mayReconnect = true;
   #isStopped = false;
 
   constructor(options: PooledHttpOptions) {
@@ -120,6 +123,15 @@ export class PooledHttp {
     } finally {
       deadline.cancel();
     }
+  }
+
+  /** Makes later requests use new connections. Repeated calls within a minute have no effect. */
+  reconnect(): void {
+    if (!this.#mayReconnect) return;
+    this.#mayReconnect = false;
+    const { timers = REAL_TIMERS } = this.#options;
+    timers.after(RECONNECT_INTERVAL_MS, () => (this.#mayReconnect = true));
+    for (const pool of this.#current.values()) this.#retire(pool);
   }
 
   /** Closes all connections. In-flight and later requests fail. */

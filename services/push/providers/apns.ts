@@ -33,6 +33,12 @@ const GONE: ReadonlySet<string> = new Set(['Unregistered', 'ExpiredToken']);
  * with the URL for the wrong build type.
  */
 const MAY_BE_GONE: ReadonlySet<string> = new Set(['BadDeviceToken', 'DeviceTokenNotForTopic']);
+/** After one of these errors, Apple can reject every later request on the same connection. */
+const BAD_CONNECTION: ReadonlySet<string> = new Set([
+  'ExpiredProviderToken',
+  'TooManyProviderTokenUpdates',
+  'InternalServerError',
+]);
 
 export class Apns implements Provider {
   readonly #client: PooledClient;
@@ -55,9 +61,10 @@ export class Apns implements Provider {
         await this.#client.send(createBadgeUpdate(token, message.badge, message.lifeMs));
       return { is: 'taken', text: '200' };
     } catch (thrown) {
-      if (thrown instanceof ApnsError)
-        return this.#toResult(thrown, this.#accepted.has(application));
-      return { is: 'later', failure: classifyError(thrown), text: describeError(thrown) };
+      if (!(thrown instanceof ApnsError))
+        return { is: 'later', failure: classifyError(thrown), text: describeError(thrown) };
+      if (BAD_CONNECTION.has(thrown.reason)) this.#client.http.reconnect();
+      return this.#toResult(thrown, this.#accepted.has(application));
     }
   }
 
@@ -85,6 +92,8 @@ export class Apns implements Provider {
 }
 
 class PooledClient extends ApnsClient {
+  readonly http: PooledHttp;
+
   constructor({ url, topic, proof }: ApnsKeys) {
     const signs = 'key' in proof;
     super({
@@ -102,6 +111,7 @@ class PooledClient extends ApnsClient {
       usesHttp2: true,
       ...(signs ? {} : { certificate: proof.certificate }),
     });
+    this.http = http;
     const pool = {
       request: async ({ path, headers, body }: LibraryRequest) => {
         const response = await http.post(origin + path, headers, body);
