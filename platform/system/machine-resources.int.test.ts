@@ -59,6 +59,12 @@ describe('the resources of a container', () => {
     assert.deepEqual(limit('chat.slice/parley@1.service'), [0.75, 600]);
   });
 
+  it('are not divided again if each node is pinned to its own cores', () => {
+    const readCores = (allowedCores: number): number =>
+      readMachineResources(root, 3, { hostCores: 24, allowedCores }).cores;
+    assert.deepEqual([24, 8, 4].map(readCores), [8, 8, 4]);
+  });
+
   it('are found where Docker mounts a cgroup of version 1 as the top', () => {
     write(MEMBERSHIPS, '4:memory:/docker/abc\n3:cpu,cpuacct:/docker/abc');
     write('memory/memory.limit_in_bytes', '9223372036854771712');

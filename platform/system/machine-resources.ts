@@ -1,6 +1,6 @@
 /** Reads the CPU and memory that this process may use. No other code reads the host's, which can be far more. */
 import { existsSync, readFileSync } from 'node:fs';
-import { availableParallelism, freemem, totalmem } from 'node:os';
+import { availableParallelism, cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 
 export interface MachineResources {
@@ -8,6 +8,12 @@ export interface MachineResources {
   /** Can be a fraction. */
   readonly cores: number;
   readonly memoryBytes: number;
+}
+
+interface CoreCounts {
+  readonly hostCores: number;
+  /** The cores that CPU affinity and Node's own reading of the quota leave to this process. */
+  readonly allowedCores: number;
 }
 
 export interface MemoryLimit {
@@ -23,7 +29,11 @@ const UNRECLAIMABLE_V2 = /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unrec
  * Takes CPU affinity and the limits of a container or a systemd unit into account. `root` contains /proc and /sys. A
  * resource is divided among `nodes`, unless the process's own cgroup sets its lowest limit.
  */
-export function readMachineResources(root: string = '/', nodes: number = 1): MachineResources {
+export function readMachineResources(
+  root: string = '/',
+  nodes: number = 1,
+  { hostCores, allowedCores }: CoreCounts = countCores(nodes),
+): MachineResources {
   const divide = (
     controller: string,
     hostAmount: number,
@@ -38,9 +48,15 @@ export function readMachineResources(root: string = '/', nodes: number = 1): Mac
   return {
     platform: process.platform,
     // Node applies a CPU quota itself, but some versions ignore a quota of less than one core.
-    cores: divide('cpu', availableParallelism(), readQuotaCores),
+    cores: Math.min(allowedCores, divide('cpu', hostCores, readQuotaCores)),
     memoryBytes: Math.min(limitBytes, process.constrainedMemory() || Infinity),
   };
+}
+
+function countCores(nodes: number): CoreCounts {
+  const allowedCores = availableParallelism();
+  // Listing the cores is slow on large hosts, and finds none without /proc.
+  return { hostCores: Math.max(allowedCores, nodes > 1 ? cpus().length : 0), allowedCores };
 }
 
 function readQuotaCores(dir: string): number {
