@@ -3,7 +3,9 @@
 /** One syllable that doubles its last letter, as in `hop` and `hopping`. The stem of `hoping` must have lost an `e`. */
 const SHORT_STEM = /^(?:qu|[^aeiou])*[aeiou][^aeiouwxy]$/;
 /** Whether a longer stem doubles its last letter depends on stress: `committed`, but `visited`. */
-const MAY_DOUBLE = /[^aeiou][aeiou][glmnprt]$/;
+const MAY_DOUBLE = /(?:[^aeiou]|qu)[aeiou][dglmnprt]$/;
+/** `panicked` has a `k` that `panic` lacks, but `picked` keeps its own. */
+const ADDED_K = /[aeiou].*[^aeiou]ick$/;
 const DOUBLED = /..([bdgmnprt])\1$/;
 /** British spelling doubles the `l` of a longer stem, as in `labelled` and `dialled`, and American spelling may not. */
 const EITHER_L = /^(.*(?:[aeiouy][^aeiou]+[aeo]|(?<!^s?q)[iu][ae]|ci)l)l?$/;
@@ -34,9 +36,9 @@ function deriveForms(word: string): readonly string[] {
 
 /** Returns the verbs that can have this stem before `ed` or `ing`. */
 function listBases(stem: string): readonly string[] {
-  if (DOUBLED.test(stem) || (stem.endsWith('ll') && EITHER_L.test(stem)))
+  if (DOUBLED.test(stem) || ADDED_K.test(stem) || (stem.endsWith('ll') && EITHER_L.test(stem)))
     return [stem, stem.slice(0, -1)];
-  if (SHORT_STEM.test(stem)) return [`${stem}e`];
+  if (SHORT_STEM.test(stem) || /^.[wy]$/.test(stem)) return [`${stem}e`];
   return /(?:[aiowxy]|[^aeiou][dkp])$/.test(stem) && !/y.$/.test(stem)
     ? [stem]
     : [stem, `${stem}e`];
@@ -46,6 +48,7 @@ function conjugate(base: string): readonly string[] {
   const beforeY = /^(.*[^aeiou])(?:y|ie)$/.exec(base)?.[1];
   if (beforeY !== undefined) return [base, `${beforeY}ies`, `${beforeY}ied`, `${beforeY}ying`];
   if (base.endsWith('ee')) return [...listPresentForms(base), `${base}d`, `${base}ing`];
+  if (ADDED_K.test(`${base}k`)) return [...listPresentForms(base), ...listParticiples(`${base}k`)];
   const doubled = base + base.slice(-1);
   const stems = SHORT_STEM.test(base)
     ? [doubled]
@@ -57,11 +60,15 @@ function conjugate(base: string): readonly string[] {
 }
 
 function listPresentForms(base: string): readonly string[] {
+  // Compare `echoes` and `demos`.
+  if (/..o$/.test(base)) return [base, `${base}es`, `${base}s`];
   return [base, base + (TAKES_ES.test(base) ? 'es' : 's')];
 }
 
 function listParticiples(stem: string): readonly string[] {
   const single = EITHER_L.exec(stem)?.[1];
   const spellings = single === undefined ? [stem] : [single, `${single}l`];
-  return spellings.flatMap((each) => [`${each}ed`, `${each}ing`]);
+  // Both `queuing` and `queueing` are correct.
+  const withE = stem.endsWith('u') ? [`${stem}eing`] : [];
+  return [...spellings.flatMap((each) => [`${each}ed`, `${each}ing`]), ...withE];
 }
