@@ -69,6 +69,15 @@ describe('notification content', () => {
     );
   });
 
+  it('does not take its direction from the sender’s name', () => {
+    const build = (sender: string, text: string): string =>
+      buildPushMessage(createContext(text, { isGroup: true, name: 'Crew', sender }), {
+        preview: 'full',
+      }).body;
+    assert.equal(build('ليلى', 'hi'), '\u2068ليلى\u2069: hi');
+    assert.equal(build('Ana', 'مرحبا'), '\u2068Ana\u2069: مرحبا');
+  });
+
   it('names the sender only once in a nameless group', () => {
     const group = createContext('hi', { isGroup: true });
     assert.deepEqual(getTitleAndBody(buildPushMessage(group, { preview: 'full' })), ['Ana', 'hi']);

@@ -1,4 +1,5 @@
 /** Builds the notification content for a message, showing only as much as the device's owner allows. */
+import { prefixSender } from '../../core/i18n/catalog.ts';
 import { encodeId, decodeUuid } from '../../core/ids.ts';
 import { summarizeMessage } from '../../core/message-summary.ts';
 import { truncate } from '../../core/text-cleanup.ts';
@@ -42,7 +43,7 @@ export function buildPushMessage(
   // Do not reveal anything about end-to-end encrypted messages to push providers.
   const isSealed = message.content?.sealed !== undefined;
   const isNamed = preview !== 'none' && !isSealed;
-  const withSender = text === '' ? sender : `${sender}: ${text}`;
+  const withSender = text === '' ? sender : prefixSender(sender, text);
   const inGroup = context.reminderText === undefined ? withSender : text;
   return {
     kind: 'message',

@@ -1,4 +1,5 @@
 /** Builds a plain-text email. Users' text never starts a line, so it cannot imitate a header, a link or the footer. */
+import { prefixSender } from '../../../core/i18n/catalog.ts';
 import { summarizeMessage } from '../../../core/message-summary.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
@@ -41,7 +42,8 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
       const text = includesText
         ? toLine(reminderText || buildExcerpt(message, recipient.language), TEXT_MAX)
         : '';
-      return isEncrypted ? link : `> ${toName(sender)}${text && `: ${text}`}\n${link}`;
+      const line = text === '' ? toName(sender) : prefixSender(toName(sender), text);
+      return isEncrypted ? link : `> ${line}\n${link}`;
     });
     return [`${strings.unread(messages.length)}: ${titles[i]}`, ...entries].join('\n\n');
   });

@@ -65,6 +65,12 @@ const CASES: Record<string, Record<string, () => Promise<void>>> = {
   },
 
   Inbox: {
+    async 'isolates the sender from the preview'() {
+      await send(await createGroup('Arabic'), 'مرحبا');
+      show(h(parley.Inbox, { onSelect: () => undefined }));
+      const preview = await page.find('.preview', 'Bo:مرحبا');
+      assert.equal(preview.querySelector('bdi')?.textContent, 'Bo');
+    },
     async 'moves the latest message to the top, and reports a selection'() {
       const older = await createGroup('Older');
       await createGroup('Newer');

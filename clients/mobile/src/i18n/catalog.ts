@@ -76,8 +76,16 @@ export function deriveValues(
 
 /** Keeps a name from reordering the sentence around it. */
 export function isolate(text: string, language: string): string {
-  const canReorder = getDirection(language) === 'rtl' || RIGHT_TO_LEFT.test(text);
-  return canReorder && text !== '' ? `\u2068${text}\u2069` : text;
+  return canReorder(text, language) && text !== '' ? `\u2068${text}\u2069` : text;
+}
+
+export function canReorder(text: string, language: string): boolean {
+  return getDirection(language) === 'rtl' || RIGHT_TO_LEFT.test(text);
+}
+
+/** Returns "Sender: text" as plain text that takes its direction from the text, not from the name. */
+export function prefixSender(sender: string, text: string): string {
+  return `${RIGHT_TO_LEFT.test(sender + text) ? `\u2068${sender}\u2069` : sender}: ${text}`;
 }
 
 /** Fills the gaps of `override` from `base`. */

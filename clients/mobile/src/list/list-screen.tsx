@@ -11,6 +11,7 @@ import { IconButton, Label } from '../ui/controls.tsx';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { formatDay, formatTime, isSameDay } from '../ui/time.ts';
+import { prefixSender } from '../i18n/catalog.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface ListProps {
@@ -150,7 +151,7 @@ function usePreview({ id, kind, last, draft, typing }: ConversationRow): string 
   if (draft) return strings.draft(draft);
   if (last === undefined) return strings.noMessagesYet;
   return kind === 'group'
-    ? `${last.mine ? strings.youName : sender}: ${summarize(last)}`
+    ? prefixSender(last.mine ? strings.youName : sender, summarize(last))
     : summarize(last);
 }
 

@@ -154,7 +154,11 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
     if (last === undefined) return strings.noMessages;
     return (
       <>
-        {sender !== '' && <b>{getFirstName(sender)}:</b>}
+        {sender !== '' && (
+          <b>
+            <bdi>{getFirstName(sender)}</bdi>:
+          </b>
+        )}
         {last.deleted ? strings.messageDeleted : <MessageSummary source={last} />}
       </>
     );

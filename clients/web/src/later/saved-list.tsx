@@ -110,7 +110,11 @@ function SavedRow({ conversationId, sequence, saveTimeMs }: SavedMessage): React
       </span>
       <span className="when">{formatShort(saveTimeMs)}</span>
       <span className="preview clip" dir="auto">
-        {senderName && `${senderName}: `}
+        {senderName && (
+          <>
+            <bdi>{senderName}</bdi>:{' '}
+          </>
+        )}
         {quote?.key === undefined ? (
           <i data-pending={isReadable}>{strings.savedUnavailable}</i>
         ) : (

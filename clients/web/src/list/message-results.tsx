@@ -145,7 +145,11 @@ function ResultRow({ hit, isCurrent, onOpen }: ResultProps): ReactNode {
       </span>
       <span className="when">{useTimes().formatShort(hit.timeMs)}</span>
       <span className="preview clip" dir="auto">
-        {(isGroup || isMine) && `${senderName}: `}
+        {(isGroup || isMine) && (
+          <>
+            <bdi>{senderName}</bdi>:{' '}
+          </>
+        )}
         <HighlightedSnippet hit={hit} />
       </span>
     </button>

@@ -5,6 +5,7 @@ import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { getTitle } from '@parley/react/internal/chat/use-title.ts';
+import { prefixSender } from '@parley/react/internal/i18n/catalog.ts';
 import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
@@ -168,7 +169,7 @@ async function showNotification(
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;
   const text =
     row === undefined || disappears ? strings.alertWithoutText : getRowSummary(row, client);
-  const body = reminder ?? (info.kind === 'group' ? `${sender}: ${text}` : text);
+  const body = reminder ?? (info.kind === 'group' ? prefixSender(sender, text) : text);
   const icon = getNotificationIcon();
   const data = threadRoot ? `${id}/${sequence}` : id;
   // Use one notification per conversation. Each new message replaces it, and `renotify` is needed for the replacement

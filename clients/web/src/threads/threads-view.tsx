@@ -153,7 +153,9 @@ function ThreadRow({ conversationId, root, lastReply, summary }: FollowedThread)
       </span>
       {last?.sender !== undefined && (
         <span className="preview clip" dir="auto">
-          <b>{last.sender === client.me.get().userId ? strings.youName : sender}:</b>
+          <b>
+            <bdi>{last.sender === client.me.get().userId ? strings.youName : sender}</bdi>:
+          </b>
           <QuoteText quote={last} />
         </span>
       )}
