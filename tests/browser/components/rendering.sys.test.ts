@@ -85,6 +85,19 @@ const CASES: Record<string, Record<string, () => Promise<void>>> = {
   },
 
   Timeline: {
+    async 'isolates code and whole links from the sentence around them'() {
+      const group = await createGroup('Isolated');
+      const entities = [
+        { type: 'code', offset: 0, length: 7 },
+        { type: 'link', offset: 12, length: 8, url: 'https://example.org/docs/' },
+        { type: 'bold', offset: 16, length: 4 },
+      ];
+      await group.send({ text: { body: '--force انظ the docs', entities } }).accepted;
+      show(h(parley.Timeline, { conversation: group.id }));
+      await page.find(MESSAGE, '--force');
+      const isolated = page.query('.text [dir=auto]').map(({ textContent }) => textContent);
+      assert.deepEqual(isolated, ['--force', 'the docs']);
+    },
     async 'shows history and new messages in order, with HTML as text'() {
       const group = await createGroup('History');
       await send(group, 'First');

@@ -1,11 +1,24 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { splitRuns } from './text-runs.ts';
+import { isolateRuns, splitRuns } from './text-runs.ts';
 
 const TYPES = new Set(['bold', 'link']);
 
 describe('the runs of a text', () => {
+  it('isolate a whole link, but only next to right-to-left text', () => {
+    const entities = [
+      { type: 'link', length: 4 },
+      { type: 'bold', offset: 1, length: 1 },
+    ];
+    const render = (body: string): string =>
+      isolateRuns(splitRuns({ body, entities }, TYPES), 'en')
+        .map(({ text }) => text)
+        .join('');
+    assert.equal(render('a.b/ مرحبا'), '\u2068a.b/\u2069 مرحبا');
+    assert.equal(render('a.b/ hello'), 'a.b/ hello');
+  });
+
   it('give each character each of its styles once', () => {
     const body = 'abcdefghijklmnop';
     const entity = fc.record({

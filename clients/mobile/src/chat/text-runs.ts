@@ -1,5 +1,6 @@
 /** Splits a message's text at the edges of its entities, without comparing each entity with each run. */
 import type { Entity, Text } from '@parley/sdk';
+import { canReorder } from '../i18n/catalog.ts';
 
 interface TextRun {
   readonly text: string;
@@ -34,6 +35,22 @@ export function splitRuns(
     at = end;
   }
   return at < body.length ? [...runs, { text: body.slice(at), entities: [] }] : runs;
+}
+
+/** The outermost type comes first. */
+const ISOLATED = ['link', 'code', 'channel', 'mention', 'mention_group'];
+
+/** Keeps links, code and mentions from reordering the sentence around them, or from setting its direction. */
+export function isolateRuns(runs: TextRun[], language: string): TextRun[] {
+  if (!runs.some(({ text }) => canReorder(text, language))) return runs;
+  const owners = runs.map(
+    ({ entities }) => ISOLATED.flatMap((type) => entities.filter((each) => each.type === type))[0],
+  );
+  return runs.map((run, i) => {
+    const mark = (other: number, control: string): string =>
+      owners[i] && owners[i] !== owners[other] ? control : '';
+    return { ...run, text: mark(i - 1, '\u2068') + run.text + mark(i + 1, '\u2069') };
+  });
 }
 
 function getEnd(entity: Entity | undefined): number {

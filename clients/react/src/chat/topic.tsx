@@ -11,7 +11,9 @@ export function Topic({ text }: { readonly text: string }): ReactNode {
       {text.slice(0, links[0]?.from)}
       {links.map(({ from, to, href }, i) => (
         <Fragment key={from}>
-          <TextLink href={href}>{text.slice(from, to)}</TextLink>
+          <TextLink href={href} dir="auto">
+            {text.slice(from, to)}
+          </TextLink>
           {text.slice(to, links[i + 1]?.from)}
         </Fragment>
       ))}

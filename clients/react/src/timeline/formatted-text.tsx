@@ -31,7 +31,10 @@ export const FormattedText = memo(function FormattedText({
   const findShortLinks = useShortLinks(text.body);
   const cards = useMemo(
     () =>
-      groupBlocks(toBlocks({ ...text, findShortLinks }), (first, next) => first.card === next.card),
+      groupAdjacent(
+        toBlocks({ ...text, findShortLinks }),
+        (first, next) => first.card === next.card,
+      ),
     [text, findShortLinks],
   );
   // The blocks are never reordered, so it is safe to use the index as the key.
@@ -62,16 +65,16 @@ function Card({ color, children }: { color: string | undefined; children: ReactN
 
 type Blocks = readonly [Block, ...Block[]];
 
-/** Adds each block to the previous group if it belongs with that group's first block. */
-function groupBlocks(
-  blocks: readonly Block[],
-  belongs: (first: Block, next: Block) => boolean,
-): Blocks[] {
-  const groups: [Block, ...Block[]][] = [];
-  for (const block of blocks) {
+/** Adds each item to the previous group if it belongs with that group's first item. */
+function groupAdjacent<T>(
+  items: readonly T[],
+  belongs: (first: T, next: T) => boolean,
+): [T, ...T[]][] {
+  const groups: [T, ...T[]][] = [];
+  for (const item of items) {
     const last = groups.at(-1);
-    if (last !== undefined && belongs(last[0], block)) last.push(block);
-    else groups.push([block]);
+    if (last !== undefined && belongs(last[0], item)) last.push(item);
+    else groups.push([item]);
   }
   return groups;
 }
@@ -85,7 +88,7 @@ function isSameList(first: Block, next: Block): boolean {
 }
 
 function BlockList(props: { blocks: readonly Block[]; isActive: boolean }): ReactNode {
-  return groupBlocks(props.blocks, isSameList).map((group, i) => (
+  return groupAdjacent(props.blocks, isSameList).map((group, i) => (
     <BlockGroup key={i} group={group} isActive={props.isActive} />
   ));
 }
@@ -117,7 +120,7 @@ function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): 
       const List = first.is === 'bullet' ? 'ul' : 'ol';
       return (
         <List>
-          {groupBlocks(group, isNestedIn).map(([item, ...nested], i) => (
+          {groupAdjacent(group, isNestedIn).map(([item, ...nested], i) => (
             <li key={i} value={item.mark?.match(/\d+/)?.[0]}>
               {inside(item)}
               <BlockList blocks={nested} isActive={isActive} />
@@ -161,12 +164,19 @@ function Pieces({
   isActive: boolean;
 }): ReactNode {
   const { openConversation } = useHost();
-  return pieces.map((piece, i) => (
+  // `dir` isolates a link from its sentence, so the pieces of one link must share an element to stay in order.
+  const groups = groupAdjacent(
+    pieces,
+    ({ href, channel }, next) =>
+      href !== undefined && href === next.href && (channel ?? next.channel) === undefined,
+  );
+  return groups.map(([piece, ...rest], i) => (
     <Fragment key={i}>
       {piece.channel !== undefined && openConversation ? (
         <button
           type="button"
           className="mention"
+          dir="auto"
           tabIndex={isActive ? 0 : -1}
           onClick={() => openConversation(piece.channel ?? '')}
         >
@@ -175,8 +185,10 @@ function Pieces({
       ) : piece.href === undefined ? (
         <StyledPiece piece={piece} isActive={isActive} />
       ) : (
-        <TextLink href={piece.href} tabIndex={isActive ? 0 : -1}>
-          <StyledPiece piece={piece} isActive={isActive} />
+        <TextLink href={piece.href} dir="auto" tabIndex={isActive ? 0 : -1}>
+          {[piece, ...rest].map((each, at) => (
+            <StyledPiece key={at} piece={each} isActive={isActive} />
+          ))}
         </TextLink>
       )}
     </Fragment>
@@ -198,7 +210,7 @@ function StyledPiece({ piece, isActive }: PieceProps): ReactNode {
     shown = <EmojiText text={piece.text} />;
   for (const style of piece.styles) {
     const Tag = TAGS[style as keyof typeof TAGS];
-    shown = <Tag>{shown}</Tag>;
+    shown = <Tag dir={Tag === 'code' ? 'auto' : undefined}>{shown}</Tag>;
   }
   return shown;
 }

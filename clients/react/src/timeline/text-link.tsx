@@ -15,6 +15,7 @@ export const LinkContext = createContext<ResolveLink>(() => undefined);
 interface TextLinkProps {
   readonly href: string;
   readonly tabIndex?: number;
+  readonly dir?: 'auto';
   readonly className?: string;
   readonly children: ReactNode;
 }
