@@ -1,5 +1,6 @@
 /** The signed-in screens, in the platform's own navigation stack. */
-import { useStore } from '@parley/sdk/react';
+import { saveNotificationLanguage } from '@parley/sdk';
+import { useClient, useStore } from '@parley/sdk/react';
 import type { MessageTarget } from '@parley/sdk/react-native';
 import {
   DefaultTheme,
@@ -11,6 +12,7 @@ import { useEffect, useState } from 'react';
 import { useSession } from './account/session-context.ts';
 import { SettingsScreen } from './account/settings-screen.tsx';
 import { ChatScreen } from './chat/chat-screen.tsx';
+import { language } from './i18n/strings.ts';
 import { ListScreen } from './list/list-screen.tsx';
 import { NewMessageScreen } from './list/new-message-screen.tsx';
 import { useColors } from './ui/theme.ts';
@@ -26,6 +28,8 @@ const Stack = createNativeStackNavigator<Routes>();
 
 export function Navigator({ onSignOut }: { onSignOut: () => void }) {
   const { push, pushState } = useSession();
+  const client = useClient();
+  useEffect(() => saveNotificationLanguage(client, language), [client]);
   const navigation = useNavigationContainerRef<Routes>();
   const [isReady, setReady] = useState(false);
   const pushStatus = useStore(pushState).status;

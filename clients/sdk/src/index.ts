@@ -69,9 +69,10 @@ export {
   type NotificationsOptions,
   openNotifications,
 } from './workspace/notifications.ts';
-export type {
-  NotificationSettings,
-  NotificationSettingsStore,
+export {
+  type NotificationSettings,
+  type NotificationSettingsStore,
+  saveNotificationLanguage,
 } from './workspace/notification-settings.ts';
 export { isQuietTime, type QuietDay } from './protocol/quiet-time.ts';
 export * from './workspace/assistant.ts';

@@ -4,7 +4,7 @@ import { isPermanentError } from '../protocol/errors.ts';
 import type { NotifyLevel } from '../protocol/notification-rules.ts';
 import type { QuietDay } from '../protocol/quiet-time.ts';
 import { Cell, type Store } from '../store.ts';
-import type { HostPort } from '../host.ts';
+import { type HostPort, platformHost } from '../host.ts';
 import { watchHints } from './hints.ts';
 import { callServer, type MethodCall } from '../protocol/server-calls.ts';
 
@@ -47,6 +47,31 @@ export const DEFAULT_SETTINGS: NotificationSettings = {
   activityReadTimeMs: 0,
 };
 const RETRY_MS = 15_000;
+
+/**
+ * Sets the language of the user's emails and pushes when the settings have loaded. It does so only once, so that two
+ * devices with different languages do not keep overwriting each other. Pass `opened` to reuse the settings from
+ * `openNotifications`. Returns a function that cancels the wait.
+ */
+export function saveNotificationLanguage(
+  client: Client,
+  emailLanguage: string,
+  opened?: NotificationSettingsStore,
+): () => void {
+  const own = new SyncedSettings(client, platformHost());
+  const store = opened ?? own;
+  const stop = (): void => stops.splice(0).forEach((each) => each?.());
+  const save = (): void => {
+    const settings = store.get();
+    if (settings === undefined) return;
+    stop();
+    if ((settings.emailLanguage ?? 'en') !== emailLanguage)
+      store.update({ emailLanguage }).catch(() => undefined);
+  };
+  const stops = [store.subscribe(save), opened ? undefined : own.start(() => undefined)];
+  save();
+  return stop;
+}
 
 export class SyncedSettings
   extends Cell<NotificationSettings | undefined>

@@ -1,5 +1,11 @@
 /** Shows notifications and plays sounds while Parley is open, and keeps the push subscription current. */
-import { type Client, electTab, type MessageAlert, openNotifications } from '@parley/sdk';
+import {
+  type Client,
+  electTab,
+  type MessageAlert,
+  openNotifications,
+  saveNotificationLanguage,
+} from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
@@ -21,7 +27,6 @@ import { getNotificationIcon, useWorkerState } from './worker-state.ts';
 export function Notifier(): null {
   const client = useClient();
   usePush(client);
-  useNotificationLanguage();
   useWorkerState();
   useCloseOnOpen();
   useEffect(() => {
@@ -30,7 +35,13 @@ export function Notifier(): null {
       onAlert: (alert) => void handleAlert(client, alert, watchers),
     });
     setCurrentNotifications(notifications);
+    const cancel = saveNotificationLanguage(
+      client,
+      document.documentElement.lang,
+      notifications.settings,
+    );
     return () => {
+      cancel();
       notifications.close();
       for (const stop of watchers.values()) stop();
       setCurrentNotifications(undefined);
@@ -91,17 +102,6 @@ function usePush(client: Client): void {
       isCurrent = false;
     };
   }, [client, features, state]);
-}
-
-/** Runs once for each page load, so that two devices with different languages do not keep overwriting each other. */
-function useNotificationLanguage(): void {
-  const store = useNotifications()?.settings;
-  const isLoaded = useStore(store) !== undefined;
-  useEffect(() => {
-    const emailLanguage = document.documentElement.lang;
-    if (isLoaded && (store?.get()?.emailLanguage ?? 'en') !== emailLanguage)
-      store?.update({ emailLanguage }).catch(() => undefined);
-  }, [store, isLoaded]);
 }
 
 async function handleAlert(
