@@ -1,5 +1,6 @@
 /** Keyboard shortcuts that add or remove Markdown markers around the selection. */
 import type { KeyboardEvent } from 'react';
+import { getLatinKey } from '../keys/keys.ts';
 
 const MARKERS: Readonly<Record<string, string>> = { b: '**', i: '_', 'shift+x': '~~' };
 
@@ -9,7 +10,7 @@ export function applyFormatKey(e: KeyboardEvent<HTMLTextAreaElement>): boolean {
   // On Apple devices, Ctrl+B moves the cursor.
   const hasModifier = navigator.userAgent.includes('Mac') ? e.metaKey : e.ctrlKey;
   if (!hasModifier || e.altKey || field.readOnly) return false;
-  const marker = MARKERS[(e.shiftKey ? 'shift+' : '') + e.key.toLowerCase()];
+  const marker = MARKERS[(e.shiftKey ? 'shift+' : '') + getLatinKey(e).toLowerCase()];
   if (marker !== undefined) toggleMarker(field, marker);
   return marker !== undefined;
 }

@@ -25,6 +25,20 @@ describe('key names', () => {
     assert.equal(getKeyName(press('/', { ctrlKey: true, shiftKey: true })), 'Ctrl+/');
   });
 
+  it('use the physical key in a non-Latin layout', () => {
+    assert.equal(getKeyName(press('л', { code: 'KeyK', ctrlKey: true })), 'Ctrl+K');
+    assert.equal(getKeyName(press('لا', { code: 'KeyB', ctrlKey: true })), 'Ctrl+B');
+    assert.equal(getKeyName(press('\u0652', { code: 'KeyX', shiftKey: true })), 'Shift+X');
+    assert.equal(getKeyName(press('ق', { code: 'KeyR' })), 'R');
+  });
+
+  it('keep the characters of Dvorak, AZERTY, Turkish and AltGr', () => {
+    assert.equal(getKeyName(press('k', { code: 'KeyV', ctrlKey: true })), 'Ctrl+K');
+    assert.equal(getKeyName(press(',', { code: 'KeyM' })), ',');
+    assert.equal(getKeyName(press('ğ', { code: 'KeyE' })), 'Ğ');
+    assert.equal(getKeyName(press('π', { code: 'KeyR', getModifierState: () => true })), 'Π');
+  });
+
   it('appear once each in the help sheet', () => {
     const keys = en.keys.map(([key]) => key);
     assert.equal(new Set(keys).size, keys.length);
