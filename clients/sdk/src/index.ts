@@ -58,7 +58,7 @@ export {
   toSummaryParts,
 } from './protocol/message-summary.ts';
 export { isReadOnScreen } from './protocol/notification-rules.ts';
-export { matchesName } from './protocol/name-search.ts';
+export { foldForSearch, matchesName } from './protocol/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';
 export {
   type Activity,

@@ -6,7 +6,7 @@ import { strings } from '../i18n/strings.ts';
 import { canonicalEmoji } from '../text/emoji-forms.ts';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
-import { loadStandardEmoji, type StandardEmoji } from './picker-data.ts';
+import { loadStandardEmoji, matchEmoji, type StandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { useHost } from '../ui/host.ts';
 import { getFlip } from '../i18n/direction.ts';
@@ -108,9 +108,7 @@ function usePickerItems(query: string, group: number): { items: NamedEmoji[]; em
       .filter(isMatch)
       .map(({ emoji, label }) => ({ name: label, text: canonicalEmoji(emoji) }));
   if (query !== '') {
-    const labeled = select(({ label, tags = [] }) =>
-      [label, ...tags].some((word) => word.toLowerCase().includes(query)),
-    );
+    const labeled = select(matchEmoji(query));
     const unique = new Map(
       [...searchNames(query, names), ...labeled].map((each) => [each.text, each]),
     );

@@ -1,4 +1,5 @@
 /** Loads the standard emoji in the user's language, without those that this device cannot display. */
+import { foldForSearch } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 
 export interface StandardEmoji {
@@ -32,4 +33,10 @@ export async function loadStandardEmoji(serverUrl = ''): Promise<readonly Standa
       version <= BASELINE_VERSION || Math.abs(context.measureText(emoji).width - width) < width / 5,
   );
   return cached;
+}
+
+/** Also matches inside a word, because compounds and the Arabic article attach to it. */
+export function matchEmoji(query: string): (emoji: StandardEmoji) => boolean {
+  const folded = foldForSearch(query);
+  return ({ label, tags = [] }) => foldForSearch([label, ...tags].join('\n')).includes(folded);
 }

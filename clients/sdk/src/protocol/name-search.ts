@@ -39,6 +39,11 @@ export function foldText(text: string): string {
   return normalizeUnicode(bare, 'NFC').replace(LETTER, (letter) => LETTERS[letter] ?? letter);
 }
 
+/** Like `foldText`, but also ignores the difference between hiragana and katakana. */
+export function foldForSearch(text: string): string {
+  return toHiragana(foldText(text));
+}
+
 /** Returns the words of a query, each of which must be a prefix of one of the name's parts. Returns an empty list for an empty query. */
 export function splitQuery(query: string): readonly string[] {
   return [...new Set(foldText(query).replaceAll("'", '').match(PARTS) ?? [])];
