@@ -12,6 +12,10 @@ describe('the catalog check', () => {
   for (const [language, message, problem] of [
     ['ja', '{name} {count}', /^$/],
     ['es', ENGLISH[KEY], /^$/],
+    ['de', '{name}: {count} Dateien', /needs a plural/],
+    ['de', '{name}: {count, number} Dateien', /needs a plural/],
+    ['de', 'Dateien von {name}: {count}', /^$/],
+    ['ja', '{name} {count}件', /^$/],
     ['es', '', /^$/],
     ['es', '{name} {count', /invalid ICU syntax/],
     ['es', '{nombre} {count}', /\{nombre\} is not a parameter.*\{name\} is missing/],

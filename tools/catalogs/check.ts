@@ -20,7 +20,7 @@ export function checkMessages(language: string, messages: object, english: objec
     const source = sources.get(key);
     if (source === undefined) return `${key}: en.json has no such key`;
     try {
-      const problems = checkMessage(language, key, parse(message), parse(source));
+      const problems = checkMessage(language, key, message, parse(source));
       return [...new Set(problems)].map((problem) => `${key}: ${problem}`);
     } catch (error) {
       return `${key}: invalid ICU syntax (${String(error)})`;
@@ -31,9 +31,10 @@ export function checkMessages(language: string, messages: object, english: objec
 function* checkMessage(
   language: string,
   key: string,
-  elements: Elements,
+  message: string,
   source: Elements,
 ): Generator<string> {
+  const elements = parse(message);
   const [, ...parameters] = parseKey(key);
   const types = new Map(
     parameters.flatMap(([name, type]) =>
@@ -50,9 +51,7 @@ function* checkMessage(
     else if (('pluralType' in element || 'style' in element) && !isNumber)
       yield `{${element.value}} is not a number`;
     else if ('pluralType' in element) {
-      const isCounted = source.some(
-        (other) => 'pluralType' in other && other.value === element.value && 'one' in other.options,
-      );
+      const isCounted = countsNoun(source, element.value);
       yield* checkPlural(language, Object.keys(element.options), isCounted && type === 'number');
       yield* checkCounts(language, element.value, element.options);
     } else if ('options' in element && type !== 'code') {
@@ -62,8 +61,27 @@ function* checkMessage(
           yield `{${element.value}} is never "${choice}"`;
     }
   }
+  const hasPlurals = new Intl.PluralRules(language).resolvedOptions().pluralCategories.length > 1;
   for (const [name] of parameters)
     if (shows(source, name) && !shows(elements, name)) yield `{${name}} is missing`;
+    else if (
+      hasPlurals &&
+      countsNoun(source, name) &&
+      precedesWord(message, name) &&
+      !elements.some((each) => 'pluralType' in each && each.value === name)
+    )
+      yield `{${name}} precedes a word, so it needs a plural as in en.json`;
+}
+
+/** A number after a label, as in "Files: 3", needs no plural. */
+function precedesWord(message: string, name: string): boolean {
+  return new RegExp(String.raw`\{\s*${name}\s*(,[^{}]*)?\}\s*\p{L}`, 'u').test(message);
+}
+
+function countsNoun(elements: Elements, name: string): boolean {
+  return elements.some(
+    (each) => 'pluralType' in each && each.value === name && 'one' in each.options,
+  );
 }
 
 /** A plural needs all forms only if it counts a noun in English. Others only single out a value, such as 0. */
