@@ -1,5 +1,5 @@
 /** The text that the server writes for users, in each language. */
-import { compileCatalog, mergeStrings } from '../../core/i18n/catalog.ts';
+import { compileWithEnglish } from '../../core/i18n/catalog.ts';
 import { matchLanguage } from '../../core/i18n/languages.ts';
 import { MESSAGES, type Messages } from './messages.gen.ts';
 
@@ -12,8 +12,8 @@ export function getStrings(tag = ''): ServerStrings {
   const language = compiled.has(tag) ? tag : tag === '' ? 'en' : matchLanguage(tag);
   let strings = compiled.get(language);
   if (strings === undefined) {
-    const [english, own] = ['en', language].map((id) => compileCatalog(id, MESSAGES[id] ?? {}));
-    strings = { ...(mergeStrings(english, own) as Messages), language };
+    const merged = compileWithEnglish(language, MESSAGES[language] ?? {}, MESSAGES['en'] ?? {});
+    strings = { ...(merged as Messages), language };
     compiled.set(language, strings);
   }
   return strings;

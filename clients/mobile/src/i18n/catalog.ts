@@ -12,6 +12,9 @@ interface Grammar {
 const RIGHT_TO_LEFT =
   /[\u0590-\u08ff\u200f\u202a-\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc]|[\ud802\ud803\ud83a\ud83b]/;
 
+/** The parameters in which callers pass `strings.you` for the reader. */
+const PERSON = /\b(?:by|who)\b/;
+
 /** Splits a key such as `added(by, who: list)` into its name and its parameters. */
 export function parseKey(key: string): [string, ...[name: string, type: string][]] {
   const [name = '', list] = key.split(/[()]/);
@@ -22,8 +25,20 @@ export function parseKey(key: string): [string, ...[name: string, type: string][
   return [name, ...parameters];
 }
 
-/** A message is parsed at its first use. Empty messages, which translation tools can write, count as missing. */
-export function compileCatalog(language: string, catalog: object): object {
+/** Fills the gaps of a catalog with English. Each sentence names the reader in its own language. */
+export function compileWithEnglish(language: string, catalog: object, english: object): object {
+  const { you, grammar }: Grammar = catalog;
+  const canNameReader = !('you' in english) || (you && grammar?.youObject && grammar.youIndirect);
+  const usable = Object.entries(catalog).filter(([key]) => canNameReader || !PERSON.test(key));
+  const own = compileCatalog(language, Object.fromEntries(usable));
+  return mergeStrings(compileCatalog('en', english, you), own) as object;
+}
+
+/**
+ * A message is parsed at its first use. Empty messages, which translation tools can write, count as missing.
+ * `reader` is the word that callers pass for the reader, if it comes from another catalog.
+ */
+export function compileCatalog(language: string, catalog: object, reader?: string): object {
   const compile = (key: string, value: unknown): [string, unknown] => {
     if (!value) return [parseKey(key)[0], undefined];
     if (Array.isArray(value)) return [key, value.map((item) => compile('', item)[1])];
@@ -34,10 +49,21 @@ export function compileCatalog(language: string, catalog: object): object {
     let message: IntlMessageFormat | undefined;
     const format = (...args: unknown[]): unknown => {
       message ??= new IntlMessageFormat(value, language, undefined, { ignoreTag: true });
+      const translate = (item: unknown): unknown =>
+        Array.isArray(item)
+          ? item.map(translate)
+          : reader && item === reader
+            ? (catalog as Grammar).you
+            : item;
       const values = parameters.flatMap(([parameter, type], i) =>
-        Object.entries(deriveValues(args[i], type, language, catalog)).map(
-          ([suffix, derived]) => [parameter + suffix, derived] as const,
-        ),
+        Object.entries(
+          deriveValues(
+            PERSON.test(parameter) ? translate(args[i]) : args[i],
+            type,
+            language,
+            catalog,
+          ),
+        ).map(([suffix, derived]) => [parameter + suffix, derived] as const),
       );
       return message.format(Object.fromEntries(values));
     };

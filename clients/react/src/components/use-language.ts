@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'react';
-import { compileCatalog } from '../i18n/catalog.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { compileLanguage } from '../i18n/english.ts';
 import { matchLanguage } from '../i18n/languages.ts';
 import { importMessages, setLanguage, type Translation } from '../i18n/strings.ts';
 import { useEffectEvent } from '../ui/use-effect-event.ts';
@@ -26,7 +25,7 @@ export function useLanguage({
   );
   const [applied, setApplied] = useState<string>();
   const apply = useEffectEvent((id: string, messages: object = {}) => {
-    setLanguage(id, checkLocale(locale), ENGLISH, compileCatalog(id, messages), strings);
+    setLanguage(id, checkLocale(locale), compileLanguage(id, messages), strings);
     setApplied(key);
   });
   useEffect(() => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
 import { compileCatalog } from './catalog.ts';
-import { ENGLISH } from './english.ts';
+import { compileLanguage, ENGLISH } from './english.ts';
 import { matchLanguage } from './languages.ts';
 import { setLanguage, strings, type Translation } from './strings.ts';
 
@@ -11,8 +11,7 @@ function select(language: string, overrides?: Translation): void {
   setLanguage(
     language,
     undefined,
-    ENGLISH,
-    compileCatalog(language, JSON.parse(text) as object),
+    compileLanguage(language, JSON.parse(text) as object),
     overrides,
   );
 }
@@ -31,6 +30,22 @@ describe('strings', () => {
     assert.equal(strings.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
     assert.equal(strings.added('du', ['Bo']), 'du hast Bo hinzugefügt');
     assert.equal(strings.left(['du']), 'du bist ausgetreten');
+  });
+
+  it('name the reader in the language of the sentence if a catalog is partial', () => {
+    setLanguage('de', undefined, compileLanguage('de', { you: 'du' }));
+    assert.equal(strings.added('Ana', [strings.you]), 'Ana added you');
+    assert.equal(strings.added('', [strings.you]), 'you were added');
+    assert.equal(strings.changedTopic(strings.you, 'du'), 'you set the topic: du');
+    const joined = '{who} {who_is, select, you {bist} other {ist}} beigetreten';
+    setLanguage('de', undefined, compileLanguage('de', { 'joined(who: list)': joined }));
+    assert.equal(strings.joined([strings.you]), 'you joined');
+  });
+
+  it('list the reader with others in correct Spanish', () => {
+    select('es');
+    assert.equal(strings.added('Ana', ['Luis', 'tú']), 'Ana añadió a estas personas: Luis y tú');
+    assert.equal(strings.added('Ana', ['Luis']), 'Ana añadió a Luis');
   });
 
   it('isolate a name that could reorder its sentence, and keep it as text', () => {

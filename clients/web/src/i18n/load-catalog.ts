@@ -1,4 +1,4 @@
-import { compileCatalog, mergeStrings } from '@parley/react/internal/i18n/catalog.ts';
+import { compileCatalog, compileWithEnglish } from '@parley/react/internal/i18n/catalog.ts';
 
 /** The languages that this page has downloaded. */
 export const loadedLanguages = new Set<string>();
@@ -11,10 +11,12 @@ export async function loadCatalog(
 ): Promise<unknown> {
   const load = async (id: string): Promise<object> => {
     loadedLanguages.add(id);
-    return compileCatalog(id, ((await importMessages(id)) as { default: object }).default);
+    return ((await importMessages(id)) as { default: object }).default;
   };
   const own = await load(language).catch(() => ({}));
-  return countMessages(own) < count ? mergeStrings(await load('en'), own) : own;
+  return countMessages(own) < count
+    ? compileWithEnglish(language, own, await load('en'))
+    : compileCatalog(language, own);
 }
 
 function countMessages(value: unknown): number {
