@@ -1,3 +1,4 @@
+export { type ChatCompletionOptions, streamChatCompletion } from './chat-completion.ts';
 export { createParley, type Parley, type RequestOf, type ResponseOf } from './client.ts';
 export { BatchError, type BatchFailure, ParleyError } from './errors.ts';
 export type { ConsumeOptions, ParleyEvent } from './events.ts';

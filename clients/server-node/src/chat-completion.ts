@@ -1,0 +1,59 @@
+/** Reads a model's answer from an OpenAI-compatible endpoint. */
+
+export interface ChatCompletionOptions {
+  /** The API's base URL, which usually ends with `/v1`. */
+  readonly url: string;
+  readonly apiKey?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface Chunk {
+  readonly error?: unknown;
+  readonly choices?: readonly { readonly delta?: { readonly content?: Content } }[];
+}
+
+type Content = string | null;
+
+const TIMEOUT_MS = 300_000;
+
+/** Yields the answer's text, and an empty string for other progress. `request` has the API's `model`, `messages` and so on. */
+export async function* streamChatCompletion(
+  request: object,
+  { url, apiKey = '', signal }: ChatCompletionOptions,
+): AsyncIterable<string> {
+  const ended = new AbortController();
+  const startTimer = (): ReturnType<typeof setTimeout> =>
+    setTimeout(() => ended.abort(new Error('The model timed out')), TIMEOUT_MS);
+  const timer = startTimer();
+  try {
+    const response = await fetch(`${url}/chat/completions`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${apiKey}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ ...request, stream: true }),
+      signal: AbortSignal.any([ended.signal, signal ?? ended.signal]),
+    });
+    if (!response.ok || /json|html/.test(response.headers.get('content-type') ?? ''))
+      throw new Error(`HTTP ${response.status}: ${await response.text()}`);
+    for await (const line of readLines(response)) {
+      if (!/^data: ?\{/.test(line)) continue;
+      const { error, choices } = JSON.parse(line.slice('data:'.length)) as Chunk;
+      if (error) throw new Error(`The model reported an error: ${line}`);
+      const text = choices?.[0]?.delta?.content ?? '';
+      yield text;
+    }
+  } finally {
+    clearTimeout(timer);
+    ended.abort();
+  }
+}
+
+async function* readLines({ body }: Response): AsyncIterable<string> {
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let next = await reader?.read(); next?.done === false; next = await reader?.read()) {
+    const lines = (rest + next.value).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
+  }
+  yield rest;
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { afterEach, describe, it } from 'mocha';
+import { streamChatCompletion } from '../../clients/server-node/src/chat-completion.ts';
+
+const DONE = 'data: [DONE]\n\n';
+const encodeChunk = (delta: object, reason: string | null = null): string =>
+  `data: ${JSON.stringify({ choices: [{ delta, finish_reason: reason }] })}\n\n`;
+
+/** The model sends each piece `pauseMs` after the previous one. */
+async function readTokens(pieces: readonly string[], pauseMs = 0): Promise<string[]> {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  mock.method(globalThis, 'fetch', async (_: string, { signal }: RequestInit) => {
+    async function* respond(): AsyncIterable<Uint8Array> {
+      for (const piece of pieces) {
+        await new Promise(setImmediate);
+        mock.timers.tick(pauseMs);
+        signal?.throwIfAborted();
+        yield Buffer.from(piece);
+      }
+    }
+    return new Response(ReadableStream.from(respond()));
+  });
+  const tokens = [];
+  for await (const token of streamChatCompletion({}, { url: 'http://model.invalid' }))
+    tokens.push(token);
+  return tokens;
+}
+
+describe('reading a model’s answer', () => {
+  afterEach(() => mock.reset());
+
+  it('joins lines that arrive in pieces', async () => {
+    const stream = `data: {"choices":[]}\r\n\r\n${encodeChunk({ content: 'Paris' })}${DONE}`;
+    assert.equal((await readTokens([...stream])).join(''), 'Paris');
+  });
+});
