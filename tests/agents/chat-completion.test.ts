@@ -34,4 +34,13 @@ describe('reading a model’s answer', () => {
     const stream = `data: {"choices":[]}\r\n\r\n${encodeChunk({ content: 'Paris' })}${DONE}`;
     assert.equal((await readTokens([...stream])).join(''), 'Paris');
   });
+
+  for (const [name, stream, cause] of [
+    ['an error chunk', 'data: {"error":{"message":"overloaded"}}\n\n', /overloaded/],
+    ['an error line', `${encodeChunk({ content: 'Half' })}error: {"message":"full"}\n\n`, /full/],
+    ['an empty stream', '', /no text/],
+    ['a blank answer', encodeChunk({ content: '\n\u200b' }), /no text/],
+    ['only reasoning', encodeChunk({ reasoning_content: 'Hm' }, 'length'), /no text.*"length"/],
+  ] as const)
+    it(`throws the cause for ${name}`, () => assert.rejects(readTokens([stream, DONE]), cause));
 });

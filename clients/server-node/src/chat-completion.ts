@@ -15,6 +15,7 @@ interface Chunk {
 type Content = string | null;
 
 const TIMEOUT_MS = 300_000;
+const VISIBLE = /[^\s\p{Cc}\p{Cf}]/u;
 
 /** Yields the answer's text, and an empty string for other progress. `request` has the API's `model`, `messages` and so on. */
 export async function* streamChatCompletion(
@@ -34,13 +35,23 @@ export async function* streamChatCompletion(
     });
     if (!response.ok || /json|html/.test(response.headers.get('content-type') ?? ''))
       throw new Error(`HTTP ${response.status}: ${await response.text()}`);
+    let hasText = false;
+    let lastChoice: object | undefined;
     for await (const line of readLines(response)) {
+      // Older versions of llama.cpp use this nonstandard field.
+      if (line.startsWith('error:')) throw new Error(`The model reported an ${line}`);
       if (!/^data: ?\{/.test(line)) continue;
       const { error, choices } = JSON.parse(line.slice('data:'.length)) as Chunk;
       if (error) throw new Error(`The model reported an error: ${line}`);
       const text = choices?.[0]?.delta?.content ?? '';
+      hasText ||= VISIBLE.test(text);
+      lastChoice = choices?.[0] ?? lastChoice;
       yield text;
     }
+    if (!hasText)
+      throw new Error(
+        `The model sent no text; check its context size and token limit. Last choice: ${JSON.stringify(lastChoice ?? null)}`,
+      );
   } finally {
     clearTimeout(timer);
     ended.abort();
