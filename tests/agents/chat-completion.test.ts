@@ -43,4 +43,11 @@ describe('reading a model’s answer', () => {
     ['only reasoning', encodeChunk({ reasoning_content: 'Hm' }, 'length'), /no text.*"length"/],
   ] as const)
     it(`throws the cause for ${name}`, () => assert.rejects(readTokens([stream, DONE]), cause));
+
+  it('reads content that is an array of parts, without the reasoning', async () => {
+    const thinking = { type: 'thinking', thinking: [{ type: 'text', text: 'Hm' }] };
+    const contents = [[thinking], [thinking, { type: 'text', text: 'Par' }], 'is'];
+    const tokens = await readTokens(contents.map((content) => encodeChunk({ content })));
+    assert.deepEqual(tokens, ['', 'Par', 'is']);
+  });
 });

@@ -12,7 +12,8 @@ interface Chunk {
   readonly choices?: readonly { readonly delta?: { readonly content?: Content } }[];
 }
 
-type Content = string | null;
+/** Mistral's reasoning models send an array of parts. */
+type Content = string | null | readonly { readonly type: string; readonly text?: string }[];
 
 const TIMEOUT_MS = 300_000;
 const VISIBLE = /[^\s\p{Cc}\p{Cf}]/u;
@@ -43,7 +44,7 @@ export async function* streamChatCompletion(
       if (!/^data: ?\{/.test(line)) continue;
       const { error, choices } = JSON.parse(line.slice('data:'.length)) as Chunk;
       if (error) throw new Error(`The model reported an error: ${line}`);
-      const text = choices?.[0]?.delta?.content ?? '';
+      const text = getText(choices?.[0]?.delta?.content);
       hasText ||= VISIBLE.test(text);
       lastChoice = choices?.[0] ?? lastChoice;
       yield text;
@@ -56,6 +57,11 @@ export async function* streamChatCompletion(
     clearTimeout(timer);
     ended.abort();
   }
+}
+
+function getText(content: Content | undefined): string {
+  if (typeof content === 'string') return content;
+  return (content ?? []).map(({ type, text }) => (type === 'text' ? text : '')).join('');
 }
 
 async function* readLines({ body }: Response): AsyncIterable<string> {
