@@ -50,4 +50,13 @@ describe('reading a model’s answer', () => {
     const tokens = await readTokens(contents.map((content) => encodeChunk({ content })));
     assert.deepEqual(tokens, ['', 'Par', 'is']);
   });
+
+  it('continues for more than five minutes while the model reasons or writes', async () => {
+    const deltas = [{ reasoning_content: 'Hm' }, { content: 'Par' }, { content: 'is' }];
+    const pieces = deltas.map((delta) => encodeChunk(delta));
+    assert.deepEqual(await readTokens(pieces, 299_000), ['', 'Par', 'is']);
+  });
+
+  it('times out after five minutes of silence', () =>
+    assert.rejects(readTokens([encodeChunk({ content: 'Late' })], 300_000), /timed out/));
 });

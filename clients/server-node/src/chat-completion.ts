@@ -15,7 +15,7 @@ interface Chunk {
 /** Mistral's reasoning models send an array of parts. */
 type Content = string | null | readonly { readonly type: string; readonly text?: string }[];
 
-const TIMEOUT_MS = 300_000;
+const IDLE_TIMEOUT_MS = 300_000;
 const VISIBLE = /[^\s\p{Cc}\p{Cf}]/u;
 
 /** Yields the answer's text, and an empty string for other progress. `request` has the API's `model`, `messages` and so on. */
@@ -25,8 +25,11 @@ export async function* streamChatCompletion(
 ): AsyncIterable<string> {
   const ended = new AbortController();
   const startTimer = (): ReturnType<typeof setTimeout> =>
-    setTimeout(() => ended.abort(new Error('The model timed out')), TIMEOUT_MS);
-  const timer = startTimer();
+    setTimeout(
+      () => ended.abort(new Error('The model timed out after five minutes without a token')),
+      IDLE_TIMEOUT_MS,
+    );
+  let timer = startTimer();
   try {
     const response = await fetch(`${url}/chat/completions`, {
       method: 'POST',
@@ -46,7 +49,11 @@ export async function* streamChatCompletion(
       if (error) throw new Error(`The model reported an error: ${line}`);
       const text = getText(choices?.[0]?.delta?.content);
       hasText ||= VISIBLE.test(text);
-      lastChoice = choices?.[0] ?? lastChoice;
+      if (choices?.[0]) {
+        lastChoice = choices[0];
+        clearTimeout(timer);
+        timer = startTimer();
+      }
       yield text;
     }
     if (!hasText)
