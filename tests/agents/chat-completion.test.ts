@@ -59,4 +59,14 @@ describe('reading a model’s answer', () => {
 
   it('times out after five minutes of silence', () =>
     assert.rejects(readTokens([encodeChunk({ content: 'Late' })], 300_000), /timed out/));
+
+  it('yields progress for keep-alive comments', async () => {
+    const pieces = [': keep-alive\n\n', ':\n\n', encodeChunk({ content: 'Paris' })];
+    assert.deepEqual(await readTokens(pieces, 50_000), ['', '', 'Paris']);
+  });
+
+  it('times out if only keep-alives arrive', async () => {
+    const pieces = Array.from({ length: 7 }, () => ': keep-alive\n\ndata: {"type":"ping"}\n\n');
+    await assert.rejects(readTokens(pieces, 50_000), /timed out/);
+  });
 });

@@ -44,6 +44,8 @@ export async function* streamChatCompletion(
     for await (const line of readLines(response)) {
       // Older versions of llama.cpp use this nonstandard field.
       if (line.startsWith('error:')) throw new Error(`The model reported an ${line}`);
+      // A keep-alive comment is progress for the consumer, but does not postpone the timeout.
+      if (line.startsWith(':')) yield '';
       if (!/^data: ?\{/.test(line)) continue;
       const { error, choices } = JSON.parse(line.slice('data:'.length)) as Chunk;
       if (error) throw new Error(`The model reported an error: ${line}`);
