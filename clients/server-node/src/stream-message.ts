@@ -30,8 +30,8 @@ export interface StreamResult {
   readonly commits: readonly Output<Commit>[];
 }
 
-/** The server would reject the whole answer for one of these characters. */
-const CONTROL = /[^\P{Cc}\t\n]/gu;
+/** The server would reject the whole answer for a control character or a lone surrogate. The next token may complete a final one. */
+const INVALID = /[^\P{Cc}\t\n]|(?![\ud800-\udbff]$)[\ud800-\udfff]/gu;
 
 export class MessageStream {
   readonly #client: ParleyOptions;
@@ -74,7 +74,7 @@ export class MessageStream {
         "each token must be a string; yield the text of the model's chunks",
       );
     for (const progress of this.#progress) progress.record();
-    let markdown = this.#preview.markdown + (token ?? '').replaceAll(CONTROL, '');
+    let markdown = (this.#preview.markdown + (token ?? '')).replaceAll(INVALID, '');
     if (markdown.length <= MARKDOWN_MAX) return void (this.#preview.markdown = markdown);
     while (markdown.length > MARKDOWN_MAX) {
       const [head, rest] = splitMarkdown(markdown);

@@ -76,6 +76,15 @@ describe('streamMessage', () => {
     assert.deepEqual(fixture.server.direct(ANA, BO).texts, ['hi', 'a']);
   });
 
+  it('removes lone surrogates, and keeps a pair that is split across tokens', async () => {
+    const { fixture, updates, write, finish } = await start();
+    for (const token of ['a\udcafb\ud83d', 'c\ud83d', '', '\ude00d\ud83d\ud83d'])
+      await write(token);
+    assert.equal(updates.at(-1)?.['markdown'], 'abc😀d');
+    await finish();
+    assert.deepEqual(fixture.server.direct(ANA, BO).texts, ['hi', 'abc😀d']);
+  });
+
   it('sends the text so far when a reader stops it, even if the source hangs', async () => {
     let stopRequested = false;
     const { fixture, result, write } = await start(() => ({ result: { stopRequested } }));

@@ -15,6 +15,8 @@ const INTERVAL_MS_MIN = 200;
 /** The server ends a preview after 6 s without an update. */
 const HEARTBEAT_MS = 2_000;
 const HALF_CHARACTER = /[\ud800-\udbff]$/;
+/** The server would reject the whole answer for a control character or a lone surrogate. The next token may complete a final one. */
+const INVALID = /[^\P{Cc}\t\n]|(?![\ud800-\udbff]$)[\ud800-\udfff]/gu;
 /** Limits the line that reopens a code block in the next message, so that each message makes progress. */
 const FENCE_UNITS_MAX = 100;
 
@@ -47,8 +49,7 @@ export async function streamMessage(
   const read = async (): Promise<void> => {
     for await (const token of tokens) {
       if (stopped) return;
-      // The server would reject the whole answer for one control character.
-      let text = preview.markdown + (token ?? '').replace(/[^\P{Cc}\t\n]/gu, '');
+      let text = (preview.markdown + (token ?? '')).replace(INVALID, '');
       while (text.length > UNITS_MAX) {
         [preview.markdown, text] = splitMarkdown(text);
         sends.push(...preview.send());

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { fromBinary } from '@bufbuild/protobuf';
+import { afterEach, describe, it } from 'mocha';
+import { MessageStream } from '../../clients/server-node/src/stream-message.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';
+
+describe('streaming a message from Node', () => {
+  afterEach(() => mock.reset());
+
+  it('removes lone surrogates, and keeps a pair that is split across tokens', async () => {
+    const { sendMessage, sendTyping } = ServerService.method;
+    const sent = new Map<string, string | undefined>();
+    mock.method(globalThis, 'fetch', async (url: string, { body }: { body: Uint8Array }) => {
+      const { name, input } = url.endsWith(sendMessage.name) ? sendMessage : sendTyping;
+      sent.set(name, fromBinary(input, body).markdown);
+      return new Response(new Uint8Array(), { headers: { 'content-type': 'application/proto' } });
+    });
+    const client = { url: 'http://chat.invalid', token: 'token' };
+    await new MessageStream(client, { conversation: 'help' }).run(async function* () {
+      yield* ['a\udcafb\ud83d', 'c\ud83d', '', '\ude00d\ud83d\ud83d'];
+      await waitFor(() => Boolean(sent.get('SendTyping')), 'the preview');
+    });
+    assert.deepEqual(Object.fromEntries(sent), { SendTyping: 'abc😀d', SendMessage: 'abc😀d' });
+  });
+});
