@@ -131,6 +131,8 @@ describe('an agent with two replicas', function () {
         code.flatMap((part) => part.trim().split('\n')),
         lines,
       );
+      const item = await answer('item', ['- ```js\n', lines.join('\n'), '\n```']);
+      assert.deepEqual(item.join('\n').split('\n').slice(1), lines);
       assert.match((await answer('bold', [lines.join('\n')])).join(), /1499$/);
     }),
   );

@@ -19,4 +19,13 @@ describe('splitting a long answer', () => {
     });
     fc.assert(property, { seed: TEST_SEED });
   });
+
+  for (const lead of ['- ', '  12. ', '- Run `a`: '])
+    it(`recognizes a code fence after "${lead}"`, () => {
+      const lines = '  npm i\n'.repeat(1_100);
+      const [head, rest] = splitMarkdown(`${lead}\`\`\`sh\n${lines}`);
+      assert.ok(head.endsWith('npm i\n```') && rest.startsWith('```sh\n  npm i'));
+      const closed = `${lead}\`\`\`sh\n  ls\n  \`\`\`\n${lines}`;
+      assert.equal(splitMarkdown(closed).join(''), closed);
+    });
 });

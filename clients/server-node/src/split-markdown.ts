@@ -5,6 +5,8 @@ export const MARKDOWN_MAX = 8_000;
 /** Leaves room to close a code block. */
 const HEAD_MAX = MARKDOWN_MAX - 100;
 const FENCE = /^( {0,8}(`{3,20}|~{3,20}))([^`]{0,50})$/;
+/** The converter also accepts a fence after other text, such as a list marker. */
+const BEFORE_FENCE = /^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)/;
 
 /** Splits after a paragraph, line or word if possible. A code block continues in the second part. */
 export function splitMarkdown(text: string): readonly [head: string, rest: string] {
@@ -16,7 +18,7 @@ export function splitMarkdown(text: string): readonly [head: string, rest: strin
   const rest = text.slice(head.length);
   let open: RegExpExecArray | null = null;
   for (const line of head.split('\n')) {
-    const fence = FENCE.exec(line);
+    const fence = FENCE.exec(line.replace(BEFORE_FENCE, ''));
     if (open === null) open = fence;
     else if (fence?.[2]?.startsWith(open[2] ?? '') && fence[3]?.trim() === '') open = null;
   }

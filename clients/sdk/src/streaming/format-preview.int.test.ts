@@ -49,6 +49,7 @@ function writeAnswer(random: Random): string {
     () => `- ${line()}\n  - ${line()}`,
     () => fenced('```', random.pick(['', 'js', 'unknown'])),
     () => fenced('~~~', 'sh'),
+    () => `${random.pick(['-', '12.', '- Run `a`:'])} ${fenced('```', random.pick(['', 'js']))}`,
     () => `| A | B |\n| --- | :-: |\n${repeat(() => `| ${words()} | ${line()} |`, '\n')}`,
   ];
   return `${repeat(() => random.pick(blocks)(), '\n\n')}\n`;
@@ -76,6 +77,8 @@ describe('unfinished Markdown', () => {
     ['Steps\n\n1.', 'Steps'],
     ['Run\n```s', 'Run'],
     ['```sh\nls *.ts\n``', '```sh\nls *.ts\n```'],
+    ['- ```bash\n  npm i', '- ```bash\n  npm i\n  ```'],
+    ['- ```sh\n  ls\n  ```\n- Run **it', '- ```sh\n  ls\n  ```\n- Run **it**'],
     ['Sizes\n| A | B |\n| --', 'Sizes'],
     ['2 * 3 and snake_ca', '2 * 3 and snake_ca'],
   ] as const)

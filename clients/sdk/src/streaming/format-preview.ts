@@ -8,6 +8,8 @@ import type { Text } from '../protocol/contract.ts';
 import { normalizeLineEnds } from '../protocol/text-cleanup.ts';
 
 const FENCE = /^[ \t]*(`{3,}|~{3,}(?!~))[^`]*$/;
+/** The converter also accepts a fence after other text, such as a list marker. */
+const BEFORE_FENCE = /^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)/;
 const TABLE_ROW = /^[ \t]*\|/;
 const ONLY_MARKER = /^\s*(?:#{1,6}|[-+•>]|\d{1,9}[.)]?)?$/;
 const CODE_OR_LINK = /(``?)[^`].*?\1|\[[^[\]]*\]\((?:[^()]|\([^()]*\))*\)/g;
@@ -25,6 +27,8 @@ type Completion = [text: string, closers: string];
 interface OpenFence {
   readonly line: number;
   readonly fence: string;
+  /** The line without any text before the fence. */
+  readonly opening: string;
 }
 
 /** Converts a preview's `markdown` to the form of a message's text. */
@@ -45,7 +49,10 @@ function closeMarkdown(markdown: string): Completion {
   const last = lines.pop() ?? '';
   const open = findOpenFence(lines);
   if (open !== undefined) return closeFence([...lines, last], open);
-  const [text, closers] = FENCE.test(last) || TABLE_ROW.test(last) ? ['', ''] : closeInline(last);
+  const [text, closers] =
+    FENCE.test(last) || TABLE_ROW.test(last)
+      ? ['', '']
+      : closeInline(BEFORE_FENCE.exec(last)?.[0] ?? last);
   // A table's header is plain text until the line below it is complete.
   if (text === '' && TABLE_ROW.test(lines.at(-1) ?? '') && !TABLE_ROW.test(lines.at(-2) ?? ''))
     lines.pop();
@@ -56,8 +63,9 @@ function closeMarkdown(markdown: string): Completion {
 export function findOpenFence(lines: readonly string[]): OpenFence | undefined {
   let open: OpenFence | undefined;
   for (const [line, text] of lines.entries()) {
-    const fence = FENCE.exec(text)?.[1];
-    if (open === undefined) open = fence === undefined ? undefined : { line, fence };
+    const opening = text.replace(BEFORE_FENCE, '');
+    const fence = FENCE.exec(opening)?.[1];
+    if (open === undefined) open = fence === undefined ? undefined : { line, fence, opening };
     else if (text.trimEnd().endsWith(open.fence)) open = undefined;
   }
   return open;
@@ -65,7 +73,7 @@ export function findOpenFence(lines: readonly string[]): OpenFence | undefined {
 
 function closeFence(lines: readonly string[], { line, fence }: OpenFence): Completion {
   const code = trimEnd(lines.slice(line + 1).join('\n'), UNDECIDED);
-  if (code === '') return [lines.slice(0, line).join('\n'), ''];
+  if (code === '') return closeMarkdown(lines.slice(0, line + 1).join('\n'));
   return [[...lines.slice(0, line + 1), code].join('\n'), `\n${fence}`];
 }
 

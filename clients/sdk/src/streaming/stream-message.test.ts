@@ -156,4 +156,19 @@ describe('streamMessage', () => {
     );
     assert.equal(texts.map((text) => `${text?.body}\n`).join(''), code);
   });
+
+  it('splits during and after a code block that starts on a list marker’s line', async () => {
+    const { write, finish } = await start();
+    const code = '  let x;\n'.repeat(1_000);
+    await write(`- \`\`\`js\n${code}  \`\`\`\n${'word '.repeat(2_000)}`);
+    const blocks = (await finish()).map((row) => {
+      const { body = '', entities = [] } = row?.body?.message?.text ?? {};
+      return [body.match(/[-`]/g)?.join(''), entities.some(({ type }) => type === 'pre')];
+    });
+    assert.deepEqual(blocks, [
+      ['-', true],
+      [undefined, true],
+      [undefined, false],
+    ]);
+  });
 });

@@ -76,9 +76,13 @@ function splitMarkdown(markdown: string): [first: string, rest: string] {
     0,
     breaks.find((end) => end > UNITS_MAX / 2),
   );
-  const lines = first.split('\n');
-  const opening = lines[findOpenFence(lines)?.line ?? -1]?.slice(0, FENCE_UNITS_MAX);
-  return [first, (opening ? `${opening}\n` : '') + markdown.slice(first.length)];
+  const rest = markdown.slice(first.length);
+  const open = findOpenFence(first.split('\n'));
+  if (open === undefined) return [first, rest];
+  return [
+    `${first.trimEnd()}\n${open.fence}`,
+    `${open.opening.slice(0, FENCE_UNITS_MAX)}\n${rest}`,
+  ];
 }
 
 /** Has at most one update in flight. A failed update is not retried, because the next has the whole text. */

@@ -6,6 +6,8 @@ MARKDOWN_MAX = 8_000
 # Leaves room to close a code block.
 _HEAD_MAX = MARKDOWN_MAX - 100
 _FENCE = re.compile(r"( {0,8}(`{3,20}|~{3,20}))([^`]{0,50})")
+# The converter also accepts a fence after other text, such as a list marker.
+_BEFORE_FENCE = re.compile(r"^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)", re.ASCII)
 
 
 def split_markdown(text: str) -> tuple[str, str]:
@@ -15,7 +17,7 @@ def split_markdown(text: str) -> tuple[str, str]:
     head, rest = text[:end], text[end:]
     opening: re.Match[str] | None = None
     for line in head.split("\n"):
-        fence = _FENCE.fullmatch(line)
+        fence = _FENCE.fullmatch(_BEFORE_FENCE.sub("", line))
         if opening is None:
             opening = fence
         elif fence and fence[2].startswith(opening[2]) and not fence[3].strip():
