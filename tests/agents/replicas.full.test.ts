@@ -93,6 +93,17 @@ describe('an agent with two replicas', function () {
   );
 
   it(
+    'removes lone surrogates, and keeps a pair that is split across tokens',
+    runEach(async (pair) => {
+      await pair.ask('halves');
+      const { write, response } = await pair.waitForCall('halves');
+      for (const token of ['a\udcafb\ud83d', 'c\ud83d', '', '\ude00d\ud83d\ud83d']) write(token);
+      response.end();
+      assert.deepEqual(await pair.waitForOutcome('halves', 'complete'), ['abc😀d']);
+    }),
+  );
+
+  it(
     'answers in a thread',
     runEach(async (pair) => {
       await pair.ask('quick-thread');

@@ -1,5 +1,6 @@
 """Shows tokens as a live preview, and then stores them as a message."""
 
+import codecs
 import re
 import uuid
 from collections.abc import Iterable
@@ -16,7 +17,7 @@ from .server.v1.server_pb2 import SendMessageRequest, SendTypingRequest
 
 _SEND_PATH = "/parley.server.v1.ServerService/SendMessage"
 # The server would reject the whole answer for one of these characters.
-_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
 @dataclass
@@ -34,6 +35,8 @@ class MessageStream:
         self._key = idempotency_key or caller.idempotency_key or str(uuid.uuid4())
         self._progress = find_progress(self._key)
         self._result = StreamResult()
+        # Drops lone surrogates, but holds a final one until the next token, which may complete the pair.
+        self._decoder = codecs.getincrementaldecoder("utf-16-le")("ignore")
         self._preview = self._open_preview("")
 
     def run(self, tokens: Iterable[str | None]) -> StreamResult:
@@ -73,7 +76,8 @@ class MessageStream:
             raise ParleyError("BAD_OPTION", "each token must be a string; yield the text of the model's chunks")
         for progress in self._progress:
             progress.record()
-        markdown = self._preview.markdown + _CONTROL.sub("", token)
+        text = self._decoder.decode(token.encode("utf-16-le", "surrogatepass"))
+        markdown = self._preview.markdown + _CONTROL.sub("", text)
         if len(markdown) <= MARKDOWN_MAX:
             self._preview.markdown = markdown
             return
