@@ -63,16 +63,19 @@ function renderAccount(): HTMLElement {
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     errorLine.textContent = '';
-    session.open(username.value, password.value).then(
-      () => {
+    enter.disabled = true;
+    void session
+      .open(username.value, password.value)
+      .then(() => {
         password.value = '';
         show();
         leave.focus();
-      },
-      (error: unknown) => {
+      })
+      .catch((error: unknown) => {
         errorLine.textContent = error instanceof Error ? error.message : String(error);
-      },
-    );
+        password.focus();
+      })
+      .finally(() => (enter.disabled = false));
   });
   leave.addEventListener('click', () => {
     void session.close().finally(() => {
