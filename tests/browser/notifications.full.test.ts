@@ -70,7 +70,7 @@ describe('notification controls in browsers', () => {
     await send(ana.page, 'Deploy the fix');
     await waitForCount(3);
     assert.deepEqual(await page.evaluate('shown'), [
-      'Ana Ruiz: @here ',
+      'Ana Ruiz: @here',
       'Ana Ruiz: @channel production is down',
       'Ana Ruiz: Deploy the fix',
     ]);
