@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { streamChatCompletion } from '@parley/server';
 import { afterEach, describe, it } from 'mocha';
-import { streamChatCompletion } from '../../clients/server-node/src/chat-completion.ts';
 
 const DONE = 'data: [DONE]\n\n';
 const encodeChunk = (delta: object, reason: string | null = null): string =>

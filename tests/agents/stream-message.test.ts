@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
+import { createParley } from '@parley/server';
 import { afterEach, describe, it } from 'mocha';
-import { MessageStream } from '../../clients/server-node/src/stream-message.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';
 
@@ -17,8 +17,8 @@ describe('streaming a message from Node', () => {
       sent.set(name, fromBinary(input, body).markdown);
       return new Response(new Uint8Array(), { headers: { 'content-type': 'application/proto' } });
     });
-    const client = { url: 'http://chat.invalid', token: 'token' };
-    await new MessageStream(client, { conversation: 'help' }).run(async function* () {
+    const parley = createParley({ url: 'http://chat.invalid', token: 'token' });
+    await parley.streamMessage({ conversation: 'help' }, async function* () {
       yield* ['a\udcafb\ud83d', 'c\ud83d', '', '\ude00d\ud83d\ud83d'];
       await waitFor(() => Boolean(sent.get('SendTyping')), 'the preview');
     });
