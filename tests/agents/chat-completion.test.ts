@@ -32,7 +32,7 @@ describe('reading a model’s answer', () => {
 
   it('joins lines that arrive in pieces', async () => {
     const stream = `data: {"choices":[]}\r\n\r\n${encodeChunk({ content: 'Paris' })}${DONE}`;
-    assert.equal((await readTokens([...stream])).join(''), 'Paris');
+    assert.equal((await readTokens(stream.split(''))).join(''), 'Paris');
   });
 
   for (const [name, stream, cause] of [
