@@ -28,4 +28,10 @@ describe('splitting a long answer', () => {
       const closed = `${lead}\`\`\`sh\n  ls\n  \`\`\`\n${lines}`;
       assert.equal(splitMarkdown(closed).join(''), closed);
     });
+
+  for (const start of ['Start a block with ```', 'Run ```npm install\nnpm test```'])
+    it(`leaves the prose after ${JSON.stringify(start)} unchanged`, () => {
+      const text = `${start}\n${'Then some text.\n'.repeat(600)}`;
+      assert.equal(splitMarkdown(text).join(''), text);
+    });
 });

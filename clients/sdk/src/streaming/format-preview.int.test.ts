@@ -49,7 +49,8 @@ function writeAnswer(random: Random): string {
     () => `- ${line()}\n  - ${line()}`,
     () => fenced('```', random.pick(['', 'js', 'unknown'])),
     () => fenced('~~~', 'sh'),
-    () => `${random.pick(['-', '12.', '- Run `a`:'])} ${fenced('```', random.pick(['', 'js']))}`,
+    () => `${random.pick(['-', '12.'])} ${fenced('```', random.pick(['', 'js']))}`,
+    () => `- Run \`a\`: ${fenced('```', 'js')}`,
     () => `| A | B |\n| --- | :-: |\n${repeat(() => `| ${words()} | ${line()} |`, '\n')}`,
   ];
   return `${repeat(() => random.pick(blocks)(), '\n\n')}\n`;
@@ -79,6 +80,7 @@ describe('unfinished Markdown', () => {
     ['```sh\nls *.ts\n``', '```sh\nls *.ts\n```'],
     ['- ```bash\n  npm i', '- ```bash\n  npm i\n  ```'],
     ['- ```sh\n  ls\n  ```\n- Run **it', '- ```sh\n  ls\n  ```\n- Run **it**'],
+    ['Start with ```\nThen **this', 'Start with ```\nThen **this**'],
     ['Sizes\n| A | B |\n| --', 'Sizes'],
     ['2 * 3 and snake_ca', '2 * 3 and snake_ca'],
   ] as const)

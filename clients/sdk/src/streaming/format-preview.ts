@@ -10,6 +10,8 @@ import { normalizeLineEnds } from '../protocol/text-cleanup.ts';
 const FENCE = /^[ \t]*(`{3,}|~{3,}(?!~))[^`]*$/;
 /** The converter also accepts a fence after other text, such as a list marker. */
 const BEFORE_FENCE = /^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)/;
+/** Such a line more often mentions a fence, or closes an unrecognized one, than opens a block. */
+const PROSE_AND_BARE_FENCE = /^[-*+>\d.)\s]*[^-*+>\d.)\s`~].*```\s*$/;
 const TABLE_ROW = /^[ \t]*\|/;
 const ONLY_MARKER = /^\s*(?:#{1,6}|[-+•>]|\d{1,9}[.)]?)?$/;
 const CODE_OR_LINK = /(``?)[^`].*?\1|\[[^[\]]*\]\((?:[^()]|\([^()]*\))*\)/g;
@@ -64,7 +66,7 @@ export function findOpenFence(lines: readonly string[]): OpenFence | undefined {
   let open: OpenFence | undefined;
   for (const [line, text] of lines.entries()) {
     const opening = text.replace(BEFORE_FENCE, '');
-    const fence = FENCE.exec(opening)?.[1];
+    const fence = PROSE_AND_BARE_FENCE.test(text) ? undefined : FENCE.exec(opening)?.[1];
     if (open === undefined) open = fence === undefined ? undefined : { line, fence, opening };
     else if (text.trimEnd().endsWith(open.fence)) open = undefined;
   }

@@ -8,6 +8,8 @@ _HEAD_MAX = MARKDOWN_MAX - 100
 _FENCE = re.compile(r"( {0,8}(`{3,20}|~{3,20}))([^`]{0,50})")
 # The converter also accepts a fence after other text, such as a list marker.
 _BEFORE_FENCE = re.compile(r"^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)", re.ASCII)
+# Such a line more often mentions a fence, or closes an unrecognized one, than opens a block.
+_PROSE_AND_BARE_FENCE = re.compile(r"^[-*+>\d.)\s]*[^-*+>\d.)\s`~].*```\s*$", re.ASCII)
 
 
 def split_markdown(text: str) -> tuple[str, str]:
@@ -19,7 +21,7 @@ def split_markdown(text: str) -> tuple[str, str]:
     for line in head.split("\n"):
         fence = _FENCE.fullmatch(_BEFORE_FENCE.sub("", line))
         if opening is None:
-            opening = fence
+            opening = None if _PROSE_AND_BARE_FENCE.match(line) else fence
         elif fence and fence[2].startswith(opening[2]) and not fence[3].strip():
             opening = None
     return (head, rest) if opening is None else (f"{head.rstrip()}\n{opening[1]}", f"{opening[0]}\n{rest}")
