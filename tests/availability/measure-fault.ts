@@ -40,8 +40,8 @@ export async function measureFault(
 ): Promise<FaultResult> {
   await fault.prepare?.(site);
   const primary = await site.database.waitUntilReplicated();
-  const candidates = HOST_IDS.filter((id) => (id === primary) === (fault.target === 'primary'));
-  const host = await waitForShardLeader(site, candidates);
+  const host = HOST_IDS.find((id) => (id === primary) === (fault.target === 'primary')) ?? primary;
+  await waitForBalancedLeaders(site);
   const probes = await waitFor(
     () => startProbes(site, workload, host),
     'stable connections',
@@ -113,14 +113,18 @@ async function stopProbes(workload: Workload, probes: Probes): Promise<void> {
   await workload.stop();
 }
 
-/** A host that has just returned leads no shards, so its loss would cost less than usual. */
-function waitForShardLeader(site: Installation, candidates: readonly number[]): Promise<number> {
-  const findLeader = async (): Promise<number | undefined> => {
-    for (const host of candidates)
-      if ((await site.readMetric(host, /^parley_store_shards_led/)) >= 4) return host;
-    return undefined;
+/**
+ * A host that has just returned leads no shards, so its loss would cost less than usual. Leadership transfers during a
+ * fault would also count toward its outage.
+ */
+async function waitForBalancedLeaders(site: Installation): Promise<void> {
+  const isBalanced = async (): Promise<boolean> => {
+    const led = await Promise.all(
+      HOST_IDS.map((host) => site.readMetric(host, /^parley_store_shards_led/)),
+    );
+    return Math.min(...led) > 0 && Math.max(...led) - Math.min(...led) <= 1;
   };
-  return waitFor(findLeader, 'a host to lead its share of the shards', PATIENT);
+  await waitFor(isBalanced, 'the hosts to lead equal shares of the shards', PATIENT);
 }
 
 function listFailing(probes: Probes, withinMs: number): Operation[] {
