@@ -1,4 +1,5 @@
 /** Applies one fault under load, repairs it, and waits for everything to recover. */
+import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Fault } from './faults.ts';
 import { HOST_IDS, PATIENT } from './hosts.ts';
@@ -16,6 +17,7 @@ const FAULT_MS_MAX = 20_000;
 const STABLE_MS = 2000;
 /** On a busy machine, an operation can stay slow. After this long, any success counts as its recovery. */
 const SETTLE_MS_MAX = 20_000;
+const WARM_UP_MS = 15_000;
 /** docs/operate/clustering.md tells operators to allow this many. */
 const CONNECTIONS_MAX = 40;
 const SOCKETS_PER_HOST = 3;
@@ -47,6 +49,7 @@ export async function measureFault(
     'stable connections',
     PATIENT,
   );
+  if (fault.prepare) await deliberatePause(WARM_UP_MS, 'restarted nodes are slow at first');
   const seen: Observations = { connections: 0, unready: new Set() };
   const observer = setInterval(() => void observe(site, primary, seen), 250);
 
