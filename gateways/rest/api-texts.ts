@@ -233,6 +233,10 @@ Attachment.key: The key that decrypts a file encrypted by the sender. Empty if t
 Attachment.digest: For an encrypted file, the \`sha256\` that its Media must have.
 Attachment.mimeType: The file type as declared by the sender.
 Attachment.waveform: For a voice message, up to 100 volume samples from 0 to 255, spread over its duration.
+Attachment.thumbnail: A small rendition of a photo, made by the sender, to show until the photo is opened.
+Thumbnail: A separate file that belongs to the same message as its attachment. It is encrypted, with its own key, exactly when the attachment is.
+Thumbnail.mimeType: \`image/jpeg\`, \`image/png\` or \`image/webp\`.
+Thumbnail.sizeBytes: The size before encryption, at most 256 KiB.
 Custom.schema: A reverse DNS name and version, such as com.example.poll/1.
 Custom.data: At most 16 KiB. The server does not interpret it.
 Target: Identifies a message by its sequence or, if it is still unsent, by its number in the caller's outbox. Exactly one field is set.

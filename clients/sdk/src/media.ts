@@ -7,6 +7,7 @@ export {
   type MediaFiles,
   type MediaFilesOptions,
   mediaFiles,
+  type OpenOptions,
 } from './media/media-files.ts';
 export { type PutPart, putPart } from './media/put-part.ts';
 export { PHOTO_CACHE } from './erasure/photo-cache.ts';

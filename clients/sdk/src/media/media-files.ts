@@ -23,12 +23,21 @@ export interface FilePlace {
   readonly sequence: Sequence;
 }
 
+export interface OpenOptions {
+  /** Cancels the download. */
+  readonly signal?: AbortSignal;
+  /** Called with the share of the file that has arrived, from 0 to 1. */
+  readonly onProgress?: (done: number) => void;
+}
+
 export interface MediaFiles extends MediaPort {
   /**
    * Downloads and decrypts an attachment. The blob has the sender's MIME type if a browser can display that type
    * without running code, and `application/octet-stream` otherwise.
    */
-  open(attachment: Attachment, place: FilePlace): Promise<Blob>;
+  open(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<Blob>;
+  /** Downloads and decrypts the thumbnail of a photo, or the photo itself if it has no thumbnail. */
+  thumbnail(attachment: Attachment, place: FilePlace): Promise<Blob>;
   /** Returns a URL for streaming an unencrypted file in a media player. The URL is valid for a few minutes. */
   link(attachment: Attachment, place: FilePlace): Promise<string>;
   /** Returns the poster image of an unencrypted video, or undefined if the server has not generated one yet. */
@@ -114,6 +123,10 @@ class LiveFiles implements MediaFiles {
       this.#load(attachment, place).finally(() => this.#opening.delete(mediaId));
     this.#opening.set(mediaId, opening);
     return opening;
+  }
+
+  thumbnail(attachment: Attachment, place: FilePlace): Promise<Blob> {
+    return this.open(attachment.thumbnail ?? attachment, place);
   }
 
   async link(attachment: Attachment, place: FilePlace): Promise<string> {

@@ -8,8 +8,10 @@ export interface OutgoingFile {
   readonly name?: string;
   readonly width?: number;
   readonly height?: number;
-  /** A base64 thumbnail of at most 4 KiB. */
+  /** A placeholder image of at most 4 KiB, in base64. */
   readonly preview?: string;
+  /** A JPEG, PNG or WebP rendition of a photo, of at most 256 KiB. Recipients see it until they open the photo. */
+  readonly thumbnail?: { readonly blob: Blob; readonly width: number; readonly height: number };
   readonly durationMs?: number;
   /** For a voice message, at most 100 values from 0 to 255, in base64. */
   readonly waveform?: string;

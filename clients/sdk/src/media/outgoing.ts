@@ -9,7 +9,8 @@ export function withFiles(content: Content, files: readonly OutgoingFile[] | und
   return { ...content, attachments: [...(content.attachments ?? []), ...files.map(toAttachment)] };
 }
 
-function toAttachment({ blob, name = '', plain: _plain, ...known }: OutgoingFile): Attachment {
+function toAttachment(file: OutgoingFile): Attachment {
+  const { blob, name = '', plain: _plain, thumbnail: _thumbnail, ...known } = file;
   const mimeType = blob.type.split(';')[0] || 'application/octet-stream';
   return { mediaId: '', name: toSingleLine(name), mimeType, sizeBytes: blob.size, ...known };
 }

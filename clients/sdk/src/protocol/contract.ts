@@ -63,7 +63,7 @@ export interface Attachment {
   readonly name?: string;
   readonly width?: number;
   readonly height?: number;
-  /** A thumbnail, in base64. */
+  /** A tiny placeholder image, in base64. */
   readonly preview?: string;
   /** The base64 key that decrypts the file, if its sender encrypted it. */
   readonly key?: string;
@@ -74,7 +74,15 @@ export interface Attachment {
   readonly durationMs?: number;
   /** The amplitude of a voice message, as up to 100 values from 0 to 255, in base64. */
   readonly waveform?: string;
+  /** A small rendition of a photo, made by the sender. Use `MediaFiles.thumbnail` to download it. */
+  readonly thumbnail?: Thumbnail;
 }
+
+/** A separate file that is encrypted, with its own key, exactly when its attachment is. */
+export type Thumbnail = Pick<
+  Attachment,
+  'mediaId' | 'key' | 'digest' | 'mimeType' | 'sizeBytes' | 'width' | 'height'
+>;
 
 /** A user's message, for example `{ text: { body: 'hi' } }`. */
 export interface TextMessage extends ThreadFields {

@@ -1062,6 +1062,7 @@ type AttachmentInput = {
   readonly sizeBytes?: number | undefined;
   readonly durationMs?: number | undefined;
   readonly waveform?: string | undefined;
+  readonly thumbnail?: ThumbnailInput | undefined;
 };
 
 type CustomInput = {
@@ -1141,6 +1142,16 @@ type EntityInput = {
   readonly language?: string | undefined;
   readonly userGroupId?: string | undefined;
   readonly userIds?: readonly string[] | undefined;
+};
+
+type ThumbnailInput = {
+  readonly mediaId?: string | undefined;
+  readonly key?: string | undefined;
+  readonly digest?: string | undefined;
+  readonly mimeType?: string | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly width?: number | undefined;
+  readonly height?: number | undefined;
 };
 
 type ButtonInput = {
@@ -2077,6 +2088,7 @@ export type Attachment = {
   readonly sizeBytes?: number;
   readonly durationMs?: number;
   readonly waveform?: string;
+  readonly thumbnail?: Thumbnail;
 };
 
 export type Content = {
@@ -2128,6 +2140,16 @@ export type Poll = {
   readonly question?: string;
   readonly options?: readonly string[];
   readonly multiple?: boolean;
+};
+
+export type Thumbnail = {
+  readonly mediaId?: string;
+  readonly key?: string;
+  readonly digest?: string;
+  readonly mimeType?: string;
+  readonly sizeBytes?: number;
+  readonly width?: number;
+  readonly height?: number;
 };
 
 export type Edit = {

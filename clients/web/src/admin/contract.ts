@@ -2708,6 +2708,7 @@ type AttachmentInput = {
   readonly sizeBytes?: number | undefined;
   readonly durationMs?: number | undefined;
   readonly waveform?: string | undefined;
+  readonly thumbnail?: ThumbnailInput | undefined;
 };
 
 type CustomInput = {
@@ -2760,6 +2761,16 @@ type EntityInput = {
   readonly language?: string | undefined;
   readonly userGroupId?: string | undefined;
   readonly userIds?: readonly string[] | undefined;
+};
+
+type ThumbnailInput = {
+  readonly mediaId?: string | undefined;
+  readonly key?: string | undefined;
+  readonly digest?: string | undefined;
+  readonly mimeType?: string | undefined;
+  readonly sizeBytes?: number | undefined;
+  readonly width?: number | undefined;
+  readonly height?: number | undefined;
 };
 
 type ButtonInput = {

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/v1/content.proto.
  */
 export const file_parley_v1_content: GenFile = /*@__PURE__*/
-  fileDesc("ChdwYXJsZXkvdjEvY29udGVudC5wcm90bxIJcGFybGV5LnYxIusCCgdDb250ZW50EicKB21lc3NhZ2UYASABKAsyFi5wYXJsZXkudjEuVGV4dE1lc3NhZ2USHQoEZWRpdBgCIAEoCzIPLnBhcmxleS52MS5FZGl0EiEKBmRlbGV0ZRgDIAEoCzIRLnBhcmxleS52MS5EZWxldGUSJQoIcmVhY3Rpb24YBCABKAsyEy5wYXJsZXkudjEuUmVhY3Rpb24SGwoDcGluGAUgASgLMg4ucGFybGV5LnYxLlBpbhIhCgZzZWFsZWQYBiABKAsyES5wYXJsZXkudjEuU2VhbGVkEiMKB2NyZWF0ZWQYECABKAsyEi5wYXJsZXkudjEuQ3JlYXRlZBInCgZtZW1iZXIYESABKAsyFy5wYXJsZXkudjEuTWVtYmVyQ2hhbmdlEiEKBnVwZGF0ZRgSIAEoCzIRLnBhcmxleS52MS5VcGRhdGUSHQoEdHJpbRgTIAEoCzIPLnBhcmxleS52MS5UcmltItQDCgtUZXh0TWVzc2FnZRIdCgR0ZXh0GAEgASgLMg8ucGFybGV5LnYxLlRleHQSKgoLYXR0YWNobWVudHMYAiADKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudBIQCghyZXBseV90bxgDIAEoAxISCgpmb3J3YXJkX29mGAQgASgJEiEKBmN1c3RvbRgFIAEoCzIRLnBhcmxleS52MS5DdXN0b20SEAoIZmFsbGJhY2sYBiABKAkSFwoPZXhwaXJlX2FmdGVyX21zGAcgASgDEg4KBnNpbGVudBgIIAEoCBIhCgRjYXJkGAkgASgLMhMucGFybGV5LnYxLkxpbmtDYXJkEiEKBm9yaWdpbhgKIAEoCzIRLnBhcmxleS52MS5PcmlnaW4SJQoHYnV0dG9ucxgMIAMoCzIULnBhcmxleS52MS5CdXR0b25Sb3cSIgoFZXZlbnQYDSABKAsyEy5wYXJsZXkudjEuQm90RXZlbnQSEwoLdGhyZWFkX3Jvb3QYDiABKAMSGAoQdGhyZWFkX2Jyb2FkY2FzdBgPIAEoCBIdCgRwb2xsGBAgASgLMg8ucGFybGV5LnYxLlBvbGwSFwoPZm9yd2FyZF91c2VyX2lkGBEgASgJIjsKBFBvbGwSEAoIcXVlc3Rpb24YASABKAkSDwoHb3B0aW9ucxgCIAMoCRIQCghtdWx0aXBsZRgDIAEoCCIpCgZPcmlnaW4SDwoHdGltZV9tcxgBIAEoAxIOCgZzZW5kZXIYAiABKAkiYwoITGlua0NhcmQSCwoDdXJsGAEgASgJEg0KBXRpdGxlGAIgASgJEhMKC2Rlc2NyaXB0aW9uGAMgASgJEiYKB3BpY3R1cmUYBCABKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudCIvCglCdXR0b25Sb3cSIgoHYnV0dG9ucxgBIAMoCzIRLnBhcmxleS52MS5CdXR0b24iIwoGQnV0dG9uEgoKAmlkGAEgASgJEg0KBWxhYmVsGAIgASgJImcKCEJvdEV2ZW50EgwKBGtpbmQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIXCg9jb252ZXJzYXRpb25faWQYAyABKAkSEAoIc2VxdWVuY2UYBCABKAMSEQoJYnV0dG9uX2lkGAUgASgJIjkKBFRleHQSDAoEYm9keRgBIAEoCRIjCghlbnRpdGllcxgCIAMoCzIRLnBhcmxleS52MS5FbnRpdHkiqAEKBkVudGl0eRIMCgR0eXBlGAEgASgJEg4KBm9mZnNldBgCIAEoBRIOCgZsZW5ndGgYAyABKAUSDwoHdXNlcl9pZBgEIAEoCRILCgN1cmwYBSABKAkSFwoPY29udmVyc2F0aW9uX2lkGAYgASgJEhAKCGxhbmd1YWdlGAcgASgJEhUKDXVzZXJfZ3JvdXBfaWQYCCABKAkSEAoIdXNlcl9pZHMYCSADKAkixwEKCkF0dGFjaG1lbnQSEAoIbWVkaWFfaWQYASABKAkSDAoEbmFtZRgCIAEoCRINCgV3aWR0aBgDIAEoBRIOCgZoZWlnaHQYBCABKAUSDwoHcHJldmlldxgFIAEoDBILCgNrZXkYBiABKAwSDgoGZGlnZXN0GAcgASgMEhEKCW1pbWVfdHlwZRgIIAEoCRISCgpzaXplX2J5dGVzGAkgASgDEhMKC2R1cmF0aW9uX21zGAogASgDEhAKCHdhdmVmb3JtGAsgASgMIiYKBkN1c3RvbRIOCgZzY2hlbWEYASABKAkSDAoEZGF0YRgCIAEoDCIuCgZUYXJnZXQSEAoIc2VxdWVuY2UYASABKAMSEgoKY2xpZW50X3NlcRgCIAEoAyJnCgRFZGl0EiEKBnRhcmdldBgBIAEoCzIRLnBhcmxleS52MS5UYXJnZXQSJwoHbWVzc2FnZRgCIAEoCzIWLnBhcmxleS52MS5UZXh0TWVzc2FnZRITCgtpZl91bmVkaXRlZBgDIAEoCCIrCgZEZWxldGUSIQoGdGFyZ2V0GAEgASgLMhEucGFybGV5LnYxLlRhcmdldCJICghSZWFjdGlvbhIhCgZ0YXJnZXQYASABKAsyES5wYXJsZXkudjEuVGFyZ2V0Eg0KBWVtb2ppGAIgASgJEgoKAm9wGAMgASgJIjQKA1BpbhIhCgZ0YXJnZXQYASABKAsyES5wYXJsZXkudjEuVGFyZ2V0EgoKAm9wGAIgASgJIu8BCgZTZWFsZWQSDgoGc2NoZW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAUSEQoJbWxzX2Vwb2NoGAMgASgDEgwKBGtpbmQYBCABKAkSEgoKY2lwaGVydGV4dBgFIAEoDBIRCgljb3VudGFibGUYBiABKAgSDwoHd2VsY29tZRgHIAEoDBIQCghwcmV2aW91cxgIIAEoAxIXCg9leHBpcmVfYWZ0ZXJfbXMYCSABKAMSEQoJbWVkaWFfaWRzGAogAygJEhMKC3RocmVhZF9yb290GAsgASgDEhgKEHRocmVhZF9icm9hZGNhc3QYDCABKAgiKQoHQ3JlYXRlZBIMCgRuYW1lGAEgASgJEhAKCHVzZXJfaWRzGAIgAygJIkoKDE1lbWJlckNoYW5nZRIQCgh1c2VyX2lkcxgBIAMoCRIOCgZjaGFuZ2UYAiABKAkSDAoEcm9sZRgDIAEoCRIKCgJieRgEIAEoCSKCAQoGVXBkYXRlEg4KBmZpZWxkcxgBIAMoCRIMCgRuYW1lGAIgASgJEg4KBmNsb3NlZBgDIAEoCBIYChBtZXNzYWdlX3RpbWVyX21zGAQgASgDEg8KB2NoYW5uZWwYBSABKAgSEAoIYXJjaGl2ZWQYBiABKAgSDQoFdG9waWMYByABKAkiNgoEVHJpbRIMCgRmcm9tGAEgASgDEg8KB3Rocm91Z2gYAiABKAMSDwoHZGVsZXRlZBgDIAEoCGIGcHJvdG8z");
+  fileDesc("ChdwYXJsZXkvdjEvY29udGVudC5wcm90bxIJcGFybGV5LnYxIusCCgdDb250ZW50EicKB21lc3NhZ2UYASABKAsyFi5wYXJsZXkudjEuVGV4dE1lc3NhZ2USHQoEZWRpdBgCIAEoCzIPLnBhcmxleS52MS5FZGl0EiEKBmRlbGV0ZRgDIAEoCzIRLnBhcmxleS52MS5EZWxldGUSJQoIcmVhY3Rpb24YBCABKAsyEy5wYXJsZXkudjEuUmVhY3Rpb24SGwoDcGluGAUgASgLMg4ucGFybGV5LnYxLlBpbhIhCgZzZWFsZWQYBiABKAsyES5wYXJsZXkudjEuU2VhbGVkEiMKB2NyZWF0ZWQYECABKAsyEi5wYXJsZXkudjEuQ3JlYXRlZBInCgZtZW1iZXIYESABKAsyFy5wYXJsZXkudjEuTWVtYmVyQ2hhbmdlEiEKBnVwZGF0ZRgSIAEoCzIRLnBhcmxleS52MS5VcGRhdGUSHQoEdHJpbRgTIAEoCzIPLnBhcmxleS52MS5UcmltItQDCgtUZXh0TWVzc2FnZRIdCgR0ZXh0GAEgASgLMg8ucGFybGV5LnYxLlRleHQSKgoLYXR0YWNobWVudHMYAiADKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudBIQCghyZXBseV90bxgDIAEoAxISCgpmb3J3YXJkX29mGAQgASgJEiEKBmN1c3RvbRgFIAEoCzIRLnBhcmxleS52MS5DdXN0b20SEAoIZmFsbGJhY2sYBiABKAkSFwoPZXhwaXJlX2FmdGVyX21zGAcgASgDEg4KBnNpbGVudBgIIAEoCBIhCgRjYXJkGAkgASgLMhMucGFybGV5LnYxLkxpbmtDYXJkEiEKBm9yaWdpbhgKIAEoCzIRLnBhcmxleS52MS5PcmlnaW4SJQoHYnV0dG9ucxgMIAMoCzIULnBhcmxleS52MS5CdXR0b25Sb3cSIgoFZXZlbnQYDSABKAsyEy5wYXJsZXkudjEuQm90RXZlbnQSEwoLdGhyZWFkX3Jvb3QYDiABKAMSGAoQdGhyZWFkX2Jyb2FkY2FzdBgPIAEoCBIdCgRwb2xsGBAgASgLMg8ucGFybGV5LnYxLlBvbGwSFwoPZm9yd2FyZF91c2VyX2lkGBEgASgJIjsKBFBvbGwSEAoIcXVlc3Rpb24YASABKAkSDwoHb3B0aW9ucxgCIAMoCRIQCghtdWx0aXBsZRgDIAEoCCIpCgZPcmlnaW4SDwoHdGltZV9tcxgBIAEoAxIOCgZzZW5kZXIYAiABKAkiYwoITGlua0NhcmQSCwoDdXJsGAEgASgJEg0KBXRpdGxlGAIgASgJEhMKC2Rlc2NyaXB0aW9uGAMgASgJEiYKB3BpY3R1cmUYBCABKAsyFS5wYXJsZXkudjEuQXR0YWNobWVudCIvCglCdXR0b25Sb3cSIgoHYnV0dG9ucxgBIAMoCzIRLnBhcmxleS52MS5CdXR0b24iIwoGQnV0dG9uEgoKAmlkGAEgASgJEg0KBWxhYmVsGAIgASgJImcKCEJvdEV2ZW50EgwKBGtpbmQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIXCg9jb252ZXJzYXRpb25faWQYAyABKAkSEAoIc2VxdWVuY2UYBCABKAMSEQoJYnV0dG9uX2lkGAUgASgJIjkKBFRleHQSDAoEYm9keRgBIAEoCRIjCghlbnRpdGllcxgCIAMoCzIRLnBhcmxleS52MS5FbnRpdHkiqAEKBkVudGl0eRIMCgR0eXBlGAEgASgJEg4KBm9mZnNldBgCIAEoBRIOCgZsZW5ndGgYAyABKAUSDwoHdXNlcl9pZBgEIAEoCRILCgN1cmwYBSABKAkSFwoPY29udmVyc2F0aW9uX2lkGAYgASgJEhAKCGxhbmd1YWdlGAcgASgJEhUKDXVzZXJfZ3JvdXBfaWQYCCABKAkSEAoIdXNlcl9pZHMYCSADKAki8AEKCkF0dGFjaG1lbnQSEAoIbWVkaWFfaWQYASABKAkSDAoEbmFtZRgCIAEoCRINCgV3aWR0aBgDIAEoBRIOCgZoZWlnaHQYBCABKAUSDwoHcHJldmlldxgFIAEoDBILCgNrZXkYBiABKAwSDgoGZGlnZXN0GAcgASgMEhEKCW1pbWVfdHlwZRgIIAEoCRISCgpzaXplX2J5dGVzGAkgASgDEhMKC2R1cmF0aW9uX21zGAogASgDEhAKCHdhdmVmb3JtGAsgASgMEicKCXRodW1ibmFpbBgMIAEoCzIULnBhcmxleS52MS5UaHVtYm5haWwigAEKCVRodW1ibmFpbBIQCghtZWRpYV9pZBgBIAEoCRILCgNrZXkYAiABKAwSDgoGZGlnZXN0GAMgASgMEhEKCW1pbWVfdHlwZRgEIAEoCRISCgpzaXplX2J5dGVzGAUgASgDEg0KBXdpZHRoGAYgASgFEg4KBmhlaWdodBgHIAEoBSImCgZDdXN0b20SDgoGc2NoZW1hGAEgASgJEgwKBGRhdGEYAiABKAwiLgoGVGFyZ2V0EhAKCHNlcXVlbmNlGAEgASgDEhIKCmNsaWVudF9zZXEYAiABKAMiZwoERWRpdBIhCgZ0YXJnZXQYASABKAsyES5wYXJsZXkudjEuVGFyZ2V0EicKB21lc3NhZ2UYAiABKAsyFi5wYXJsZXkudjEuVGV4dE1lc3NhZ2USEwoLaWZfdW5lZGl0ZWQYAyABKAgiKwoGRGVsZXRlEiEKBnRhcmdldBgBIAEoCzIRLnBhcmxleS52MS5UYXJnZXQiSAoIUmVhY3Rpb24SIQoGdGFyZ2V0GAEgASgLMhEucGFybGV5LnYxLlRhcmdldBINCgVlbW9qaRgCIAEoCRIKCgJvcBgDIAEoCSI0CgNQaW4SIQoGdGFyZ2V0GAEgASgLMhEucGFybGV5LnYxLlRhcmdldBIKCgJvcBgCIAEoCSLvAQoGU2VhbGVkEg4KBnNjaGVtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgFEhEKCW1sc19lcG9jaBgDIAEoAxIMCgRraW5kGAQgASgJEhIKCmNpcGhlcnRleHQYBSABKAwSEQoJY291bnRhYmxlGAYgASgIEg8KB3dlbGNvbWUYByABKAwSEAoIcHJldmlvdXMYCCABKAMSFwoPZXhwaXJlX2FmdGVyX21zGAkgASgDEhEKCW1lZGlhX2lkcxgKIAMoCRITCgt0aHJlYWRfcm9vdBgLIAEoAxIYChB0aHJlYWRfYnJvYWRjYXN0GAwgASgIIikKB0NyZWF0ZWQSDAoEbmFtZRgBIAEoCRIQCgh1c2VyX2lkcxgCIAMoCSJKCgxNZW1iZXJDaGFuZ2USEAoIdXNlcl9pZHMYASADKAkSDgoGY2hhbmdlGAIgASgJEgwKBHJvbGUYAyABKAkSCgoCYnkYBCABKAkiggEKBlVwZGF0ZRIOCgZmaWVsZHMYASADKAkSDAoEbmFtZRgCIAEoCRIOCgZjbG9zZWQYAyABKAgSGAoQbWVzc2FnZV90aW1lcl9tcxgEIAEoAxIPCgdjaGFubmVsGAUgASgIEhAKCGFyY2hpdmVkGAYgASgIEg0KBXRvcGljGAcgASgJIjYKBFRyaW0SDAoEZnJvbRgBIAEoAxIPCgd0aHJvdWdoGAIgASgDEg8KB2RlbGV0ZWQYAyABKAhiBnByb3RvMw");
 
 /**
  * Exactly one field is set.
@@ -551,6 +551,13 @@ export type Attachment = Message<"parley.v1.Attachment"> & {
    * @generated from field: bytes waveform = 11;
    */
   waveform: Uint8Array;
+
+  /**
+   * A small rendition of a photo, made by the sender, to show until the photo is opened.
+   *
+   * @generated from field: parley.v1.Thumbnail thumbnail = 12;
+   */
+  thumbnail?: Thumbnail | undefined;
 };
 
 /**
@@ -559,6 +566,60 @@ export type Attachment = Message<"parley.v1.Attachment"> & {
  */
 export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
   messageDesc(file_parley_v1_content, 10);
+
+/**
+ * A separate file that belongs to the same message as its attachment. It is encrypted, with its own key, exactly when the
+ * attachment is.
+ *
+ * @generated from message parley.v1.Thumbnail
+ */
+export type Thumbnail = Message<"parley.v1.Thumbnail"> & {
+  /**
+   * @generated from field: string media_id = 1;
+   */
+  mediaId: string;
+
+  /**
+   * @generated from field: bytes key = 2;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes digest = 3;
+   */
+  digest: Uint8Array;
+
+  /**
+   * `image/jpeg`, `image/png` or `image/webp`.
+   *
+   * @generated from field: string mime_type = 4;
+   */
+  mimeType: string;
+
+  /**
+   * The size before encryption, at most 256 KiB.
+   *
+   * @generated from field: int64 size_bytes = 5;
+   */
+  sizeBytes: bigint;
+
+  /**
+   * @generated from field: int32 width = 6;
+   */
+  width: number;
+
+  /**
+   * @generated from field: int32 height = 7;
+   */
+  height: number;
+};
+
+/**
+ * Describes the message parley.v1.Thumbnail.
+ * Use `create(ThumbnailSchema)` to create a new message.
+ */
+export const ThumbnailSchema: GenMessage<Thumbnail> = /*@__PURE__*/
+  messageDesc(file_parley_v1_content, 11);
 
 /**
  * @generated from message parley.v1.Custom
@@ -584,7 +645,7 @@ export type Custom = Message<"parley.v1.Custom"> & {
  * Use `create(CustomSchema)` to create a new message.
  */
 export const CustomSchema: GenMessage<Custom> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 11);
+  messageDesc(file_parley_v1_content, 12);
 
 /**
  * Identifies a message by its sequence or, if it is still unsent, by its number in the caller's outbox. Exactly one
@@ -609,7 +670,7 @@ export type Target = Message<"parley.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 12);
+  messageDesc(file_parley_v1_content, 13);
 
 /**
  * @generated from message parley.v1.Edit
@@ -640,7 +701,7 @@ export type Edit = Message<"parley.v1.Edit"> & {
  * Use `create(EditSchema)` to create a new message.
  */
 export const EditSchema: GenMessage<Edit> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 13);
+  messageDesc(file_parley_v1_content, 14);
 
 /**
  * @generated from message parley.v1.Delete
@@ -657,7 +718,7 @@ export type Delete = Message<"parley.v1.Delete"> & {
  * Use `create(DeleteSchema)` to create a new message.
  */
 export const DeleteSchema: GenMessage<Delete> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 14);
+  messageDesc(file_parley_v1_content, 15);
 
 /**
  * @generated from message parley.v1.Reaction
@@ -686,7 +747,7 @@ export type Reaction = Message<"parley.v1.Reaction"> & {
  * Use `create(ReactionSchema)` to create a new message.
  */
 export const ReactionSchema: GenMessage<Reaction> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 15);
+  messageDesc(file_parley_v1_content, 16);
 
 /**
  * @generated from message parley.v1.Pin
@@ -710,7 +771,7 @@ export type Pin = Message<"parley.v1.Pin"> & {
  * Use `create(PinSchema)` to create a new message.
  */
 export const PinSchema: GenMessage<Pin> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 16);
+  messageDesc(file_parley_v1_content, 17);
 
 /**
  * End-to-end encrypted data that the server cannot read: either a Content as JSON or an update to the group's keys. See
@@ -811,7 +872,7 @@ export type Sealed = Message<"parley.v1.Sealed"> & {
  * Use `create(SealedSchema)` to create a new message.
  */
 export const SealedSchema: GenMessage<Sealed> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 17);
+  messageDesc(file_parley_v1_content, 18);
 
 /**
  * Row 1 of a group.
@@ -835,7 +896,7 @@ export type Created = Message<"parley.v1.Created"> & {
  * Use `create(CreatedSchema)` to create a new message.
  */
 export const CreatedSchema: GenMessage<Created> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 18);
+  messageDesc(file_parley_v1_content, 19);
 
 /**
  * @generated from message parley.v1.MemberChange
@@ -869,7 +930,7 @@ export type MemberChange = Message<"parley.v1.MemberChange"> & {
  * Use `create(MemberChangeSchema)` to create a new message.
  */
 export const MemberChangeSchema: GenMessage<MemberChange> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 19);
+  messageDesc(file_parley_v1_content, 20);
 
 /**
  * @generated from message parley.v1.Update
@@ -926,7 +987,7 @@ export type Update = Message<"parley.v1.Update"> & {
  * Use `create(UpdateSchema)` to create a new message.
  */
 export const UpdateSchema: GenMessage<Update> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 20);
+  messageDesc(file_parley_v1_content, 21);
 
 /**
  * @generated from message parley.v1.Trim
@@ -955,5 +1016,5 @@ export type Trim = Message<"parley.v1.Trim"> & {
  * Use `create(TrimSchema)` to create a new message.
  */
 export const TrimSchema: GenMessage<Trim> = /*@__PURE__*/
-  messageDesc(file_parley_v1_content, 21);
+  messageDesc(file_parley_v1_content, 22);
 
