@@ -1,5 +1,6 @@
 /** The SDK for React Native. The app supplies the native modules, so this package depends on none. */
 export { decodeBlob, encodeBlob } from './react-native/base64.ts';
+export type { LocalFile, NativeFiles } from './react-native/files-interface.ts';
 export { type MessageTarget, parseTarget } from './react-native/message-target.ts';
 export type { NativeModules } from './react-native/native-modules.ts';
 export { expoPush } from './react-native/native-push.ts';

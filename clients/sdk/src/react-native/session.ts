@@ -4,10 +4,12 @@ import { createClient } from '../client.ts';
 import { longPollTransport } from '../connection/long-poll.ts';
 import type { Transport } from '../connection/transport.ts';
 import { webSocketTransport } from '../connection/websocket.ts';
+import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
 import type { HostPort } from '../host.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import { type PutPart, putPart } from '../media/put-part.ts';
 import { Cell, type Store } from '../store.ts';
+import type { NativeFiles } from './files-interface.ts';
 import { limitToForeground } from './foreground-transport.ts';
 import { createForeground, createHost } from './host.ts';
 import type { NativeModules } from './native-modules.ts';
@@ -34,6 +36,10 @@ export interface NativeSession {
   readonly foreground: Store<boolean>;
   /** Undefined without the `files` option. */
   readonly media: MediaFiles | undefined;
+  /** Undefined unless the `files` option is `expoFiles(FileSystem)`. */
+  readonly files: NativeFiles | undefined;
+  /** Undefined without the `e2ee` option, which is `nativeEncryption(subtle)` from `@parley/sdk/react-native-e2ee`. */
+  readonly e2ee: EndToEnd | undefined;
   /** Undefined without the `push` option. */
   readonly push: Pick<PushPort, 'listen' | 'dismiss'> | undefined;
   /** Empty until the first registration has finished. `error` is the cause of `failed`. */
@@ -50,6 +56,8 @@ export class DeviceSession implements NativeSession {
   readonly client: Client;
   readonly foreground: Store<boolean>;
   readonly media: MediaFiles | undefined;
+  readonly files: NativeFiles | undefined;
+  readonly e2ee: EndToEnd | undefined;
   readonly push: PushPort | undefined;
   readonly pushState: Cell<PushRegistration> = new Cell({});
   readonly #storage: UserStorage;

@@ -1,0 +1,24 @@
+/** The attachments of a React Native session. Files are passed as URIs, so that they never have to fit in memory. */
+import type { FilePlace, OpenOptions } from '../media/media-files.ts';
+import type { OutgoingFile } from '../media/media-interface.ts';
+import type { Attachment } from '../protocol/contract.ts';
+
+export interface LocalFile extends Omit<OutgoingFile, 'blob' | 'thumbnail'> {
+  /** A `file://` URI, or a `content://` URI on Android. */
+  readonly uri: string;
+  readonly mimeType: string;
+  /** A JPEG rendition of a photo, of at most 256 KiB. */
+  readonly thumbnail?: { readonly uri: string; readonly width: number; readonly height: number };
+}
+
+/** On a full disk, `attach`, `open` and `thumbnail` reject with QUOTA_EXCEEDED, and `metadata.cause` is `disk_full`. */
+export interface NativeFiles {
+  /** Copies a file for one call of `send({ files })`. You can then delete the original. */
+  attach(file: LocalFile): Promise<OutgoingFile>;
+  /** Downloads and decrypts an attachment, and returns the URI of the cached file. Do not store the URI. */
+  open(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<string>;
+  /** Like `open`, for a photo's thumbnail, or for the photo itself if it has no thumbnail. */
+  thumbnail(attachment: Attachment, place: FilePlace): Promise<string>;
+  /** Returns the URIs of a pending message's files. They are valid until the message is sent or canceled. */
+  waiting(key: string): Promise<readonly string[]>;
+}
