@@ -51,6 +51,18 @@ export interface UploadEvents {
   /** From 0 to 1. */
   progress(done: number): void;
   done(attachments: readonly Attachment[]): void;
+  /**
+   * Being offline is not a failure. If a transfer keeps failing while the chat connection works, the reason is
+   * BACKEND_UNAVAILABLE, the failure is retryable, and `metadata.cause` is one of these:
+   *
+   * - `upload_too_large`: a proxy rejects requests of this size. `metadata.status` is 413.
+   * - `upload_rejected`: a proxy or the file store rejects the request. `metadata.status` is the HTTP status.
+   * - `upload_unavailable`: a proxy, the server or the file store is failing or busy. `metadata.status` is the HTTP status.
+   * - `upload_stalled`: the request makes no progress.
+   * - `upload_interrupted`: the request ends without a response.
+   *
+   * If the file fails the server's checks, the reason is MEDIA_UNKNOWN and the cause is `file_rejected`.
+   */
   failed(failure: {
     readonly message?: string;
     readonly reason: Reason;
