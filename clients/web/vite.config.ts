@@ -16,6 +16,7 @@ export default defineConfig({
     react(),
     preloadFont(),
     listFiles(),
+    bundleDecryptor(),
     preloadLanguage(),
     bundleSdk(),
     bundleElement(),
@@ -85,6 +86,34 @@ function preloadLanguage(): Plugin {
           `<script async src="/${file}"></script>$&`,
         );
       },
+    },
+  };
+}
+
+/** Adds the script that decrypts pushes. A classic service worker cannot import the app's chunks, which are modules. */
+function bundleDecryptor(): Plugin {
+  return {
+    name: 'parley:bundle-decryptor',
+    async generateBundle(_options, bundle) {
+      const entry = join(import.meta.dirname, 'src/worker/push-decryptor.ts');
+      const built = await build({
+        configFile: false,
+        publicDir: false,
+        logLevel: 'error',
+        build: {
+          write: false,
+          target: 'es2023',
+          lib: { entry, formats: ['iife'], name: 'decryptor' },
+          rolldownOptions: { output: { entryFileNames: 'worker/e2ee-[hash].js', minify: true } },
+        },
+      });
+      const [script] = [built].flat().flatMap((one) => ('output' in one ? one.output : []));
+      const worker = bundle[`${WORKER}.js`];
+      if (script?.type !== 'chunk') throw new Error('the build has no push decryptor');
+      if (worker?.type !== 'chunk' || !worker.code.includes('__DECRYPTOR__'))
+        throw new Error('the service worker has no __DECRYPTOR__');
+      this.emitFile({ type: 'asset', fileName: script.fileName, source: script.code });
+      worker.code = worker.code.replaceAll('__DECRYPTOR__', `/${script.fileName}`);
     },
   };
 }

@@ -272,6 +272,9 @@ export class BrokerClient {
         }),
       getConversation: (raw, user) =>
         this.query('Conversations.Get', raw, { conversationId: encodeId('cnv', raw) }, user),
+      getRow: async (raw, sequence) =>
+        (await this.pages.messages(raw, { conversationId: encodeId('cnv', raw), sequence }))
+          .messages[0],
       getShard: (conversation) => getSlot(conversation) % countShards(shards),
       listConversations: (user) => this.listOpenConversations(user),
     };

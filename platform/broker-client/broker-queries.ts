@@ -9,7 +9,7 @@ import type {
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { TailAnswer, TailQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Conversation, Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Journal } from '../journal/contract.ts';
 
 /** The position up to which a conversation's rows have been copied (StandingQuery in link.proto). */
@@ -68,6 +68,7 @@ export interface Conversations {
   ): Promise<Plain<NoticesAnswer>>;
   /** Returns the conversation as the user sees it. Rejects if the user has no access. */
   getConversation(conversation: Uint8Array, user: Uint8Array): Promise<Plain<Conversation>>;
+  getRow(conversation: Uint8Array, sequence: number): Promise<Plain<Message> | undefined>;
   getShard(conversation: Uint8Array): number;
   /** All conversations that the user is in. */
   listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;

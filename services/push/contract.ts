@@ -31,6 +31,20 @@ export interface CallPusher {
 /** The user's unread conversations, by the last six characters of their IDs. Replies before `repliesFrom` are read. */
 export type PushMarkers = Record<string, readonly [readThrough: number, repliesFrom?: number]>;
 
+/** A row of an end-to-end encrypted conversation. `ciphertext` is Base64-encoded, and only a commit has `previous`. */
+export interface EncryptedRow {
+  readonly senderUserId: string;
+  readonly clientMessageId: string;
+  readonly mlsEpoch: number;
+  readonly ciphertext: string;
+  readonly previous?: number;
+}
+
+/** An encrypted message, and the commit whose secret encrypted it, in case the device has not processed that commit. */
+export interface EncryptedContent extends EncryptedRow {
+  readonly commit?: EncryptedRow | undefined;
+}
+
 /** A notification in the form passed to every provider. */
 export interface PushMessage {
   readonly kind: PushKind;
@@ -52,6 +66,8 @@ export interface PushMessage {
   readonly isUncounted?: boolean;
   /** A function, because only browsers need the result. */
   readonly listMarkers?: (() => PushMarkers) | undefined;
+  /** Only browsers receive this, and only as much of it as fits. */
+  readonly encrypted?: EncryptedContent | undefined;
   /** The number of messages that this notification represents. Only notifications about messages have it. */
   readonly count?: number;
   /** If empty, the app supplies its own text. */

@@ -140,6 +140,11 @@ export class NoticeFetcher {
     return this.#withTimeout(this.#conversations.getConversation(conversation, user));
   }
 
+  /** Unlike a notice, this also finds a row that does not count as a message. */
+  fetchRow(conversation: Uint8Array, sequence: number): Promise<Plain<Message> | undefined> {
+    return this.#withTimeout(this.#conversations.getRow(conversation, sequence));
+  }
+
   /** Marks these notices as processed, so that their contents are not reported again. */
   markProcessed(found: readonly FetchedNotice[]): void {
     for (const { conversation, notice, skipsRows } of found)

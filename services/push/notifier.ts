@@ -18,6 +18,7 @@ import {
   type DecidedCandidate,
 } from './candidates.ts';
 import type { LiveUsers, PushMessage, UserLookup } from './contract.ts';
+import { loadEncryptedContent } from './encrypted-content.ts';
 import { addExtras } from './extras.ts';
 import { getGroupTitle, listTitleUsers } from './group-dm-title.ts';
 import { getNotified, removeShown, type MemberUpdate } from './member-update.ts';
@@ -262,10 +263,11 @@ export class Notifier {
       getShownSender(one),
       ...listTitleUsers(one.found.notice),
     ]);
-    const [names, addIds, reminders] = await Promise.all([
+    const [names, addIds, reminders, encrypted] = await Promise.all([
       people.getNames([...new Set(named)]),
       loadApplicationIds(ids, messages.map(toSubject)),
       this.#loadReminders(messages),
+      loadEncryptedContent(this.#deps.notices, messages),
     ]);
     // Sum last, so that another worker's newer badge is unlikely to be sent before this one.
     const badges = await counts.sumBadges(
@@ -296,6 +298,7 @@ export class Notifier {
       const push = {
         ...buildPushMessage(context, target),
         ...icon,
+        encrypted: encrypted.get(one),
         isUncounted: (extras ?? []).some(
           (each) => each.conversation === conversation && each.sequence === message.sequence,
         ),

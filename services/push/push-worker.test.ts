@@ -221,6 +221,7 @@ class Fixture {
     return {
       getShard: () => this.shard,
       getConversation: () => assert.fail(),
+      getRow: async () => undefined,
       listConversations: () => Promise.resolve([]),
       queryNotices: (_shard, questions) => {
         if (questions[0]?.through) this.singleQueries++;

@@ -137,6 +137,20 @@ describe('the web client build', () => {
     );
   });
 
+  it('the service worker leaves the MLS library to a separate script, which it does not precache', () => {
+    const worker = join(DIST, 'service-worker.js');
+    const code = readFileSync(worker, 'utf8');
+    const [path = '', ...others] = new Set(code.match(/\/worker\/e2ee-[\w-]+\.js/g));
+    assert.deepEqual(others, []);
+    assert.doesNotMatch(code, /MLS_128|\bimport\b/);
+    assert.doesNotMatch(/\["\/",[^\]]+/.exec(code)?.[0] ?? assert.fail(), /\/worker\//);
+    assert.match(readFileSync(join(DIST, path), 'utf8'), /MLS_128/);
+    reportSizes({
+      'service worker': getGzipSize([worker]),
+      'push decryption': getGzipSize([join(DIST, path)]),
+    });
+  });
+
   it('includes the licenses of its libraries, its font, PDF.js and the emoji data', () => {
     const licenses = readFileSync(join(DIST, 'licenses.txt'), 'utf8');
     for (const notice of [

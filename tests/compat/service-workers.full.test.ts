@@ -6,11 +6,62 @@ import { stripTypeScriptTypes } from 'node:module';
 import { runInNewContext } from 'node:vm';
 import { describe, it } from 'mocha';
 import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
+import type { PushMessage } from '../../services/push/contract.ts';
 import { buildExpiryNotice } from '../../services/push/expired-sessions.ts';
 import { encodePayload } from '../../services/push/providers/payload.ts';
 
 /** The first release had no service worker. */
 const COMMITS = ['aff3c3ec', 'e89b1c86', '7215239b', '311129c1', 'HEAD'];
+
+/** Returns what the worker shows for a push, and the URL that a click opens. */
+async function showAndClick(commit: string, message: PushMessage): Promise<unknown[]> {
+  const source = execFileSync(
+    'git',
+    ['show', `${commit}:clients/web/src/worker/service-worker.ts`],
+    { cwd: import.meta.dirname, encoding: 'utf8' },
+  );
+  const handlers = new Map<string, (event: object) => void>();
+  const emit = (name: string, event: object): Promise<unknown> =>
+    new Promise((waitUntil) => handlers.get(name)?.({ ...event, waitUntil }));
+  const seen: unknown[] = [];
+  const notification = { close: () => undefined };
+  runInNewContext(stripTypeScriptTypes(source).replace(/^import [^;]*;/gm, ''), {
+    addEventListener: handlers.set.bind(handlers),
+    navigator: { language: 'en' },
+    clients: { matchAll: async () => [], openWindow: async (url: string) => seen.push(url) },
+    registration: {
+      showNotification: async (title: string, options: { body: string }) =>
+        seen.push(title, Object.assign(notification, options).body),
+    },
+    // The imports serve only notifications about messages.
+    ...{ findLocalName: async () => 'Ana', nameHere: async () => 'Ana' },
+    WORKER_STRINGS: { en: { pushedMessage: 'New message' } },
+    ...{
+      location: { search: '' },
+      URLSearchParams,
+      setTimeout: (fn: () => void) => setTimeout(fn),
+    },
+    clearTimeout,
+  });
+  await emit('push', { data: { json: (): unknown => JSON.parse(encodePayload(message, true)) } });
+  await emit('notificationclick', { notification });
+  return seen;
+}
+
+describe('a push with ciphertext', () => {
+  const plain: PushMessage = {
+    ...{ kind: 'message', collapseId: 'cnv_1', isQuiet: false, lifeMs: 0, badge: undefined },
+    ...{ title: '', body: '', data: { conversationId: 'cnv_1', sequence: 2, sealed: 1 } },
+  };
+  const encrypted = { senderUserId: 'usr_1', clientMessageId: '1', mlsEpoch: 1, ciphertext: 'AA' };
+
+  for (const commit of COMMITS.slice(0, -1))
+    it(`is shown like one without it by the service worker of ${commit}`, async () => {
+      const seen = await showAndClick(commit, { ...plain, encrypted });
+      assert.deepEqual(seen, await showAndClick(commit, plain));
+      assert.deepEqual(seen.slice(1), ['New message', '/#/c/cnv_1']);
+    });
+});
 
 describe('the notice of an expired session', () => {
   const recipient = { user: '', targets: [], quietHours: undefined, settings: DEFAULT_SETTINGS };
@@ -18,30 +69,6 @@ describe('the notice of an expired session', () => {
 
   for (const commit of COMMITS)
     it(`is shown by the service worker of ${commit}, and opens the app`, async () => {
-      const source = execFileSync(
-        'git',
-        ['show', `${commit}:clients/web/src/worker/service-worker.ts`],
-        { cwd: import.meta.dirname, encoding: 'utf8' },
-      );
-      const handlers = new Map<string, (event: object) => void>();
-      const emit = (name: string, event: object): Promise<unknown> =>
-        new Promise((waitUntil) => handlers.get(name)?.({ ...event, waitUntil }));
-      const seen: unknown[] = [];
-      const notification = { close: () => undefined };
-      // The imports serve only notifications about messages.
-      runInNewContext(stripTypeScriptTypes(source).replace(/^import [^;]*;/gm, ''), {
-        addEventListener: handlers.set.bind(handlers),
-        navigator: { language: 'en' },
-        clients: { matchAll: async () => [], openWindow: async (url: string) => seen.push(url) },
-        registration: {
-          showNotification: async (title: string, options: { body: string }) =>
-            seen.push(title, Object.assign(notification, options).body),
-        },
-      });
-      await emit('push', {
-        data: { json: (): unknown => JSON.parse(encodePayload(notice, true)) },
-      });
-      await emit('notificationclick', { notification });
-      assert.deepEqual(seen, ['Parley', notice.body, '/']);
+      assert.deepEqual(await showAndClick(commit, notice), ['Parley', notice.body, '/']);
     });
 });

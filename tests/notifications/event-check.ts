@@ -22,6 +22,7 @@ export async function checkEvents({ world, model, id }: Scenario): Promise<void>
         world.query(NO_ID, NOTICES, { conversations, user }),
       getShard: () => 0,
       getConversation: () => assert.fail(),
+      getRow: () => assert.fail(),
       listConversations: () => assert.fail(),
     },
     shards: 1,

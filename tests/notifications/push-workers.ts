@@ -143,6 +143,7 @@ export class PushWorkers {
       queryNotices: (_, conversations, user = new Uint8Array(0)) =>
         track(this.#queries, world.query(NO_ID, NOTICES, { conversations, user })),
       getConversation: () => assert.fail(),
+      getRow: async () => undefined,
       getShard: () => 0,
       listConversations: (user) => Promise.resolve([id, getProbeDm(user)]),
     });

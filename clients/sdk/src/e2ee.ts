@@ -1,3 +1,4 @@
+export { type DecryptedPush, decryptPush, type EncryptedPush } from './e2ee/decrypt-push.ts';
 export {
   type EncryptionPhase,
   type EncryptionState,

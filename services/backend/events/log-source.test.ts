@@ -15,6 +15,7 @@ describe('a reader that waits for log events', () => {
       conversations: {
         queryNotices: () => assert.fail(),
         getConversation: () => assert.fail(),
+        getRow: () => assert.fail(),
         getShard: () => assert.fail(),
         listConversations: () => assert.fail(),
         listen: (listener) => (hint = listener),

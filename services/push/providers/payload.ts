@@ -21,7 +21,15 @@ export function encodePayload(message: PushMessage, isBrowser = false): string {
     ...(body === '' ? {} : { body }),
     ...(isQuiet ? { quiet: true } : {}),
   };
-  const markers = isBrowser ? message.listMarkers?.() : undefined;
-  const text = JSON.stringify({ markers, ...payload });
-  return Buffer.byteLength(text) <= CONTENT_BYTES_MAX ? text : JSON.stringify(payload);
+  if (!isBrowser) return JSON.stringify(payload);
+  const [markers, { encrypted }] = [message.listMarkers?.(), message];
+  // The markers come first, because the device discards its own counts if they are missing.
+  const choices = encrypted
+    ? [{ encrypted }, { encrypted: { ...encrypted, commit: undefined } }, {}]
+    : [{}];
+  for (const choice of choices) {
+    const text = JSON.stringify({ markers, ...payload, ...choice });
+    if (Buffer.byteLength(text) <= CONTENT_BYTES_MAX) return text;
+  }
+  return JSON.stringify(payload);
 }

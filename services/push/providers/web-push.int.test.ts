@@ -6,11 +6,11 @@ import type { AddressInfo, Socket } from 'node:net';
 import { describe, it } from 'mocha';
 import { generateVAPIDKeys } from 'web-push';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
-import type { PushResult } from '../contract.ts';
+import type { EncryptedContent, PushResult } from '../contract.ts';
 import { TEST_MESSAGE } from '../notice-text.ts';
 import { defaultContact, WebPush } from './web-push.ts';
 
-type Send = (lifeMs?: number) => Promise<PushResult>;
+type Send = (lifeMs?: number, encrypted?: EncryptedContent) => Promise<PushResult>;
 
 async function withService(
   listener: RequestListener,
@@ -32,7 +32,9 @@ async function withService(
   const token = JSON.stringify({ endpoint: `http://127.0.0.1:${port}/one`, keys });
   const target = { device: 'one', provider: 'webpush', token, preview: 'full' } as const;
   try {
-    await work((lifeMs = 1_000) => provider.send(target, { ...TEST_MESSAGE, lifeMs }));
+    await work((lifeMs = 1_000, encrypted) =>
+      provider.send(target, { ...TEST_MESSAGE, lifeMs, encrypted }),
+    );
   } finally {
     await provider.stop();
     service.closeAllConnections();
@@ -70,6 +72,27 @@ describe('browser notifications', () => {
       },
     );
     assert.ok(closed > 0, 'connections are kept');
+  });
+
+  // https://github.com/SherClockHolmes/webpush-go/issues/23
+  it('drop the commit and then the ciphertext if a device accepts less than 4 KiB', async () => {
+    const sizes: number[] = [];
+    const row = (length: number): EncryptedContent => ({
+      ...{ senderUserId: 'usr_1', clientMessageId: '1', mlsEpoch: 1 },
+      ciphertext: 'A'.repeat(length),
+    });
+    await withService(
+      (request, response) => {
+        const size = Number(request.headers['content-length']);
+        sizes.push(Math.floor(size / 1_000));
+        request.resume().once('end', () => response.writeHead(size > 3_070 ? 413 : 201).end());
+      },
+      async (send) => {
+        for (const encrypted of [{ ...row(2_000), commit: row(1_000) }, row(3_000)])
+          assert.equal((await send(1_000, encrypted)).is, 'taken');
+      },
+    );
+    assert.deepEqual(sizes, [3, 2, 3, 0]);
   });
 
   // https://github.com/web-push-libs/web-push/issues/947

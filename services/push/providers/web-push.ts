@@ -65,6 +65,11 @@ export class WebPush implements Provider {
 
   async send(target: PushTarget, message: PushMessage): Promise<PushResult> {
     const result = await this.#post(target, message, { topic: message.collapseId });
+    // Firefox for Android accepts less than 4 KiB: https://github.com/mozilla-services/autopush/issues/748
+    if (message.encrypted !== undefined && result.text.startsWith('413')) {
+      const { commit, ...row } = message.encrypted;
+      return this.send(target, { ...message, encrypted: commit && row });
+    }
     // Apple's rules for this optional header are stricter than RFC 8030's: https://github.com/AltanS/collie/pull/90
     return result.text === '400 BadWebPushTopic' ? this.#post(target, message, {}) : result;
   }

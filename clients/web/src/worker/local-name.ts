@@ -3,7 +3,15 @@
  * the push provider, and may not even know it.
  */
 interface Conversation {
-  readonly resource: { readonly name?: string; readonly peerUserId?: string };
+  readonly resource: {
+    readonly name?: string;
+    readonly peerUserId?: string;
+    readonly encryption?: string;
+  };
+}
+interface LocalName {
+  readonly name: string | undefined;
+  readonly isEncrypted: boolean;
 }
 interface User {
   readonly displayName?: string;
@@ -14,7 +22,7 @@ interface User {
 const CACHE = /^parley-usr_\w+\.cache$/;
 
 /** Returns undefined if the conversation is not known on this device. */
-export async function findLocalName(conversationId: string): Promise<string | undefined> {
+export async function findLocalName(conversationId: string): Promise<LocalName | undefined> {
   for (const { name = '' } of await indexedDB.databases()) {
     if (!CACHE.test(name)) continue;
     const opened = await toPromise(indexedDB.open(name));
@@ -28,14 +36,17 @@ export async function findLocalName(conversationId: string): Promise<string | un
   return undefined;
 }
 
-async function readName(cache: IDBDatabase, id: string): Promise<string | undefined> {
+async function readName(cache: IDBDatabase, id: string): Promise<LocalName | undefined> {
   const read = cache.transaction(['conversations', 'users'], 'readonly');
   const get = <T>(table: string, key: string): Promise<T | undefined> =>
     toPromise(read.objectStore(table).get([key]) as IDBRequest<T | undefined>);
-  const { name, peerUserId } = (await get<Conversation>('conversations', id))?.resource ?? {};
-  if (peerUserId === undefined) return name || undefined;
+  const resource = (await get<Conversation>('conversations', id))?.resource;
+  if (resource === undefined) return undefined;
+  const { name, peerUserId } = resource;
+  const isEncrypted = resource.encryption === 'mls';
+  if (peerUserId === undefined) return { name: name || undefined, isEncrypted };
   const { displayName, username } = (await get<User>('users', peerUserId)) ?? {};
-  return displayName || username || undefined;
+  return { name: displayName || username || undefined, isEncrypted };
 }
 
 function toPromise<T>(request: IDBRequest<T>): Promise<T> {

@@ -7,7 +7,7 @@ interface TrustedTypes {
   createPolicy(name: 'parley', rules: Policy): Policy;
 }
 
-const OURS = /^\/(service-worker|assets\/picture-worker-[\w-]+|pdfjs\/worker)\.js(\?[\w=,-]+)?$/;
+const OURS = /^\/(service-worker|assets\/picture-worker-[\w-]+|pdfjs\/worker)\.js(\?[\w=,&-]+)?$/;
 
 const rules: Policy = {
   createScriptURL(path) {

@@ -3,6 +3,9 @@
  * store. Pages are fetched from the network whenever it is available. The list of files is injected at build time.
  */
 import type { LocalCount } from '@parley/sdk';
+import type { EncryptedPush } from '@parley/sdk/e2ee';
+import type { DecryptionState, NotificationText } from './decryption-state.ts';
+import { hasDecryptor, loadDecryptor } from './load-decryptor.ts';
 import { findLocalName } from './local-name.ts';
 import { applyPush, type PushCounts } from './push-badge.ts';
 
@@ -27,6 +30,7 @@ interface PushPayload extends PushCounts {
   readonly quiet?: boolean;
   /** Set for an encrypted conversation if this device is allowed to show its name. */
   readonly sealed?: 1;
+  readonly encrypted?: EncryptedPush['encrypted'];
 }
 interface WindowClient {
   focus(): Promise<WindowClient>;
@@ -76,9 +80,10 @@ const PAGE_MS_MAX = 5_000;
 const START_MS_MAX = 1_000;
 /** How long a click on a notification waits for the app to start. */
 const CLICK_MS_MAX = 20_000;
+/** Browsers require a notification for every push, so after this long it is shown without the device's data. */
+const TEXT_MS_MAX = 5_000;
 
-/** Pushes can overlap, and each one rewrites the stored counts. */
-let badgeUpdate = Promise.resolve();
+let lastPush = Promise.resolve();
 let pendingClick: { readonly target: string; end(): void } | undefined;
 
 worker.addEventListener('install', (e) => e.waitUntil(precacheFiles()));
@@ -95,7 +100,7 @@ worker.addEventListener('fetch', (e) => {
   else if (FILES.includes(pathname)) e.respondWith(fetchAsset(e.request));
 });
 worker.addEventListener('push', (e) =>
-  e.waitUntil(handlePush((e.data?.json() ?? {}) as PushPayload)),
+  e.waitUntil(queuePush((e.data?.json() ?? {}) as PushPayload)),
 );
 worker.addEventListener('message', ({ data, source }) => {
   if (data === 'listening' && pendingClick) source?.postMessage(pendingClick.target);
@@ -106,20 +111,52 @@ worker.addEventListener('notificationclick', (e) => {
   e.waitUntil(openConversation(String(e.notification.data ?? '')));
 });
 
+/** Pushes take effect in order, so that a retraction cannot overtake a message that is being decrypted. */
+function queuePush(payload: PushPayload): Promise<void> {
+  const text = findText(payload);
+  const done = lastPush.then(() => handlePush(payload, text));
+  lastPush = done.catch(() => undefined);
+  return done;
+}
+
+/** Never rejects, and resolves in time even if device storage hangs. */
+async function findText(payload: PushPayload): Promise<NotificationText> {
+  const { kind, conversationId, sealed } = payload;
+  if (conversationId === undefined || !(sealed === 1 || (kind === 'message' && hasDecryptor())))
+    return payload;
+  const [local, decrypted] = await Promise.all([
+    withDeadline(findLocalName(conversationId)),
+    withDeadline(decryptText(payload)),
+  ]);
+  if (sealed === 1) return decrypted ?? { title: local?.name, body: getText('pushedMessage') };
+  // The server cannot know the text of an encrypted conversation, so any text that it sends is not a member's.
+  return local?.isEncrypted ? {} : payload;
+}
+
+async function decryptText(payload: PushPayload): Promise<NotificationText | undefined> {
+  if (payload.encrypted === undefined || !hasDecryptor()) return undefined;
+  const state = await readState<DecryptionState | null>('/decryption');
+  return state ? loadDecryptor().describePush?.(payload as EncryptedPush, state) : undefined;
+}
+
+function withDeadline<T>(work: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve) => {
+    setTimeout(() => resolve(undefined), TEXT_MS_MAX);
+    work.then(resolve, () => resolve(undefined));
+  });
+}
+
 /** Shows one notification per conversation. The next message replaces it, and reading the conversation elsewhere dismisses it. */
-async function handlePush(payload: PushPayload): Promise<void> {
-  const { kind, conversationId, notificationId, title, body, quiet } = payload;
+async function handlePush(payload: PushPayload, text: Promise<NotificationText>): Promise<void> {
+  const { kind, conversationId, notificationId, quiet } = payload;
   const tag = conversationId ?? notificationId ?? 'parley';
-  badgeUpdate = badgeUpdate.then(() => updateBadge(payload)).catch(() => undefined);
-  await badgeUpdate;
+  await updateBadge(payload).catch(() => undefined);
   if (kind === 'read') {
     for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
     return;
   }
-  const isNamedHere = payload.sealed === 1 && conversationId !== undefined;
-  // Show the notification even if device storage cannot be read.
-  const name = isNamedHere ? await findLocalName(conversationId).catch(() => undefined) : title;
-  await worker.registration.showNotification(name ?? 'Parley', {
+  const { title, body } = await text;
+  await worker.registration.showNotification(title ?? 'Parley', {
     body:
       kind === 'call'
         ? getText('pushedCall')
@@ -183,6 +220,7 @@ async function receiveShare(request: Request): Promise<Response> {
 }
 
 async function precacheFiles(): Promise<void> {
+  if (hasDecryptor()) loadDecryptor();
   const cache = await caches.open(CACHE);
   // Files with a hash in their name never change, so only the page needs to be fetched again.
   const held = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
