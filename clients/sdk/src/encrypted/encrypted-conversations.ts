@@ -14,6 +14,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
+import { listMediaIds } from '../protocol/message-files.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { Reason } from '../protocol/reasons.ts';
@@ -468,15 +469,14 @@ function plaintextLeakError(): ClientError {
 
 /** Adds the plaintext fields that the server needs alongside the ciphertext. */
 function withPlaintextFields({ sealed, ...plain }: Body, body: Body): Body {
-  const { attachments = [], card } = body.message ?? body.edit?.message ?? {};
+  const mediaIds = listMediaIds(body.message ?? body.edit?.message);
   // An edit keeps the expiration time that it inherited from the original message.
   const expireAfterMs = body.message?.expireAfterMs;
-  const files = [...attachments, ...(card?.picture === undefined ? [] : [card.picture])];
   if (sealed === undefined) return plain;
   const beside = {
     countable: isCountable(body),
     ...pickThreadFields(body.message),
-    ...(files.length === 0 ? {} : { mediaIds: files.map(({ mediaId }) => mediaId) }),
+    ...(mediaIds.length === 0 ? {} : { mediaIds }),
     ...(expireAfterMs === undefined ? {} : { expireAfterMs }),
   };
   return { sealed: { ...sealed, ...beside } };

@@ -3,7 +3,7 @@
  * into the shape that the rest of the code expects. Limits similar to the server's are enforced, and links that a
  * browser would execute are removed.
  */
-import type { Body, Entity, TextMessage } from '../protocol/contract.ts';
+import type { Attachment, Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
 import { REPORTED_SPANS_MAX } from './sealed-records.ts';
@@ -22,6 +22,10 @@ const ATTACHMENT: Readonly<Record<string, Kind>> = {
   ...{ mediaId: 'text', name: 'label', preview: 'base64', key: 'text', digest: 'text' },
   ...{ mimeType: 'text', waveform: 'base64', width: 'count', height: 'count' },
   ...{ sizeBytes: 'count', durationMs: 'count' },
+};
+const THUMBNAIL: Readonly<Record<string, Kind>> = {
+  ...{ mediaId: 'text', key: 'text', digest: 'text', mimeType: 'text' },
+  ...{ sizeBytes: 'count', width: 'count', height: 'count' },
 };
 const ENTITY = {
   conversationId: 'text',
@@ -53,13 +57,17 @@ interface Expiry {
   readonly expireAfterMs?: number;
 }
 
+interface Envelope extends ThreadFields, Expiry {
+  readonly mediaIds?: readonly string[];
+}
+
 /** Returns `NO_ROW` if nothing in the body is usable. `envelope` has the plaintext fields that the server stored. */
-export function sanitizeBody(body: Body, envelope: ThreadFields & Expiry = {}): Body {
+export function sanitizeBody(body: Body, envelope: Envelope = {}): Body {
   const { message, edit, reaction, pin, update } = toFields(body);
   if (message !== undefined)
     return {
       message: {
-        ...sanitizeMessage(message),
+        ...sanitizeMessage(message, envelope),
         ...pickFields(toFields(message), { resendOf: 'count' }),
         ...sanitizePoll(toFields(message)),
         ...verifyThread(toFields(message), envelope),
@@ -70,7 +78,7 @@ export function sanitizeBody(body: Body, envelope: ThreadFields & Expiry = {}): 
     const target = sanitizeTarget(edit);
     return target === undefined
       ? NO_ROW
-      : { edit: { target, message: sanitizeMessage(toFields(edit)['message']) } };
+      : { edit: { target, message: sanitizeMessage(toFields(edit)['message'], envelope) } };
   }
   if (reaction !== undefined) {
     const target = sanitizeTarget(reaction);
@@ -202,10 +210,12 @@ function sanitizeTarget(change: unknown): { readonly sequence: number } | undefi
   return isCount(sequence) && sequence > 0 ? { sequence } : undefined;
 }
 
-function sanitizeMessage(value: unknown): TextMessage {
+function sanitizeMessage(value: unknown, { mediaIds = [] }: Envelope): TextMessage {
   const message = toFields(value);
   const { text, custom, card, silent, replyTo } = message;
-  const attachments = toList(message['attachments'], ATTACHMENTS_MAX).flatMap(sanitizeAttachment);
+  const attachments = toList(message['attachments'], ATTACHMENTS_MAX).flatMap((file) =>
+    sanitizeAttachment(file).map((kept) => ({ ...kept, ...sanitizeThumbnail(file, mediaIds) })),
+  );
   const { body } = toFields(text);
   const { schema, data } = toFields(custom);
   const { forwardUserId } = message;
@@ -255,6 +265,19 @@ function sanitizeAttachment(file: Fields): { readonly mediaId: string }[] {
   const kept = pickFields(file, ATTACHMENT);
   const { mediaId } = kept;
   return typeof mediaId === 'string' && isId('med', mediaId) ? [{ ...kept, mediaId }] : [];
+}
+
+/**
+ * An older client can forward a thumbnail without listing it in the envelope. Nobody can download it then, and the server
+ * would reject an edit or a forward that lists it.
+ */
+function sanitizeThumbnail(
+  file: Fields,
+  mediaIds: readonly string[],
+): Pick<Attachment, 'thumbnail'> {
+  const kept = pickFields(toFields(file['thumbnail']), THUMBNAIL);
+  const mediaId = mediaIds.find((id) => id === kept['mediaId']);
+  return mediaId === undefined ? {} : { thumbnail: { ...kept, mediaId } };
 }
 
 function sanitizeLinkPreview(card: Fields): Pick<TextMessage, 'card'> {

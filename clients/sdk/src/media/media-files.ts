@@ -2,42 +2,38 @@
  * Support for file attachments. Pass it to `createClient` as `media`, and use it to fetch the files of incoming
  * messages. It is separate from the client so that applications without attachments do not load it.
  */
-import type { Attachment, ConversationId, LinkCard, Sequence } from '../protocol/contract.ts';
-import { ClientError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
-import { fromBase64 } from './bytes.ts';
+import type { Attachment, LinkCard } from '../protocol/contract.ts';
+import { ClientError } from '../protocol/errors.ts';
+import { toAcceptedAttachment } from '../protocol/message-files.ts';
+import {
+  downloadChunks,
+  type FetchFile,
+  fetchLinks,
+  type FilePlace,
+  type OpenOptions,
+  untilAborted,
+} from './download.ts';
 import { type FileShelf, memoryFiles } from './file-store.ts';
 import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './media-interface.ts';
 import { type PutPart, putPart } from './put-part.ts';
-import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './file-cipher.ts';
+import { loadThumbnail } from './thumbnails.ts';
 import { Uploads } from './uploads.ts';
 import { callServer } from '../protocol/server-calls.ts';
 
-type Bytes = Uint8Array<ArrayBuffer>;
-
-/**
- * Identifies the message that references a file. If `conversationId` is '', any message that references the file is
- * accepted. A message is not required for the user's own files.
- */
-export interface FilePlace {
-  readonly conversationId: ConversationId;
-  readonly sequence: Sequence;
-}
-
-export interface OpenOptions {
-  /** Cancels the download. */
-  readonly signal?: AbortSignal;
-  /** Called with the share of the file that has arrived, from 0 to 1. */
-  readonly onProgress?: (done: number) => void;
-}
+export type { FilePlace, OpenOptions } from './download.ts';
 
 export interface MediaFiles extends MediaPort {
   /**
    * Downloads and decrypts an attachment. The blob has the sender's MIME type if a browser can display that type
-   * without running code, and `application/octet-stream` otherwise.
+   * without running code, and `application/octet-stream` otherwise. The download resumes after a disconnect, and
+   * rejects once it has made no progress for about a minute.
    */
   open(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<Blob>;
-  /** Downloads and decrypts the thumbnail of a photo, or the photo itself if it has no thumbnail. */
-  thumbnail(attachment: Attachment, place: FilePlace): Promise<Blob>;
+  /**
+   * Like `open`, for the thumbnail of a photo. Without a usable thumbnail, it opens the photo itself, but rejects with
+   * PAYLOAD_TOO_LARGE if the photo is larger than 5 MiB.
+   */
+  thumbnail(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<Blob>;
   /** Returns a URL for streaming an unencrypted file in a media player. The URL is valid for a few minutes. */
   link(attachment: Attachment, place: FilePlace): Promise<string>;
   /** Returns the poster image of an unencrypted video, or undefined if the server has not generated one yet. */
@@ -57,17 +53,17 @@ export interface MediaFilesOptions {
   /** Storage for files that are waiting to be uploaded. Default: in memory. In browsers, use `indexedDbFiles(name)`. */
   readonly shelf?: FileShelf;
   /** Default: the platform's implementation. */
-  readonly fetch?: (url: string) => Promise<Response>;
+  readonly fetch?: FetchFile;
   readonly put?: PutPart;
 }
 
-interface MediaUrls {
-  readonly url: string;
-  readonly renditions?: readonly { readonly name: string; readonly url: string }[];
+/** A download that every caller who opens the same file shares. It is canceled when all of them have canceled. */
+interface SharedDownload {
+  readonly file: Promise<Blob>;
+  readonly canceler: AbortController;
+  readonly callers: Set<OpenOptions>;
 }
 
-/** The server may have to scan a file before its first download. Each try waits for up to ten seconds. */
-const SCAN_TRIES_MAX = 30;
 const HELD_BYTES_MAX: number = 64 * 1024 * 1024;
 /**
  * `+` is not allowed in the subtype, because any type that ends in `+xml` is an XML type, and XML documents can contain
@@ -81,17 +77,19 @@ export function mediaFiles(options: MediaFilesOptions = {}): MediaFiles {
 
 class LiveFiles implements MediaFiles {
   readonly #store: FileShelf;
-  readonly #fetch: (url: string) => Promise<Response>;
+  readonly #fetch: FetchFile;
   readonly #put: PutPart;
   /** Recently opened or sent files, newest last. */
   readonly #cache = new Map<string, Blob>();
-  readonly #opening = new Map<string, Promise<Blob>>();
+  readonly #opening = new Map<string, SharedDownload>();
+  /** The chunks of the last download that failed, from which the next attempt resumes. */
+  #unfinished: { readonly id: string; readonly chunks: Blob[] } | undefined;
   #cachedBytes = 0;
   #server: MediaServer | undefined;
 
   constructor({ shelf: store = memoryFiles(), fetch: get, put = putPart }: MediaFilesOptions) {
     this.#store = store;
-    this.#fetch = get ?? ((url) => fetch(url));
+    this.#fetch = get ?? ((url, init) => fetch(url, init));
     this.#put = put;
   }
 
@@ -103,41 +101,48 @@ class LiveFiles implements MediaFiles {
   clearCache(): void {
     this.#cache.clear();
     this.#cachedBytes = 0;
+    this.#unfinished = undefined;
   }
 
   async wipe(): Promise<void> {
+    for (const { canceler } of this.#opening.values()) canceler.abort();
     this.clearCache();
     await this.#store.clear();
   }
 
-  upload(file: OutgoingFile): Promise<Attachment> {
-    return this.#createUploads(this.#requireServer()).uploadNow({ ...file, plain: true });
+  async upload(file: OutgoingFile): Promise<Attachment> {
+    const server = this.#requireServer();
+    const uploaded = await this.#createUploads(server).uploadNow({ ...file, plain: true });
+    return toAcceptedAttachment(uploaded, server.connection?.featureLevel);
   }
 
-  open(attachment: Attachment, place: FilePlace): Promise<Blob> {
-    const { mediaId } = attachment;
-    const held = this.#cache.get(mediaId);
-    if (held !== undefined) return Promise.resolve(held);
-    const opening =
-      this.#opening.get(mediaId) ??
-      this.#load(attachment, place).finally(() => this.#opening.delete(mediaId));
-    this.#opening.set(mediaId, opening);
-    return opening;
+  open(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<Blob> {
+    return this.#open(attachment, place, Infinity, options);
   }
 
-  thumbnail(attachment: Attachment, place: FilePlace): Promise<Blob> {
-    return this.open(attachment.thumbnail ?? attachment, place);
+  thumbnail(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<Blob> {
+    return loadThumbnail(attachment, (file, bytesMax) =>
+      this.#open(file, place, bytesMax, options),
+    );
   }
 
   async link(attachment: Attachment, place: FilePlace): Promise<string> {
-    const { url, renditions = [] } = await this.#fetchUrls(attachment, place);
+    const { url, renditions = [] } = await fetchLinks({
+      server: this.#requireServer(),
+      file: attachment,
+      place,
+    });
     // For a video that is larger than the screen, the smaller rendition starts playing sooner.
     const smaller = renditions.find(({ name }) => name === '720p');
     return this.#resolveUrl(smaller?.url ?? url);
   }
 
   async poster(attachment: Attachment, place: FilePlace): Promise<Blob | undefined> {
-    const { renditions = [] } = await this.#fetchUrls(attachment, place);
+    const { renditions = [] } = await fetchLinks({
+      server: this.#requireServer(),
+      file: attachment,
+      place,
+    });
     const poster = renditions.find(({ name }) => name === 'poster');
     if (poster === undefined) return undefined;
     const answer = await this.#fetch(this.#resolveUrl(poster.url));
@@ -165,26 +170,6 @@ class LiveFiles implements MediaFiles {
     });
   }
 
-  async #fetchUrls(
-    { mediaId }: Attachment,
-    { conversationId, sequence }: FilePlace,
-  ): Promise<MediaUrls> {
-    const server = this.#requireServer();
-    for (let tries = 1; ; tries++)
-      try {
-        return await callServer<MediaUrls>(server, 'Media.Get', {
-          mediaId,
-          conversationId,
-          sequence,
-        });
-      } catch (error) {
-        if (getReason(error) !== 'MEDIA_NOT_READY' || tries === SCAN_TRIES_MAX) throw error;
-        await new Promise<void>(
-          (resolve) => void server.host.after(getRetryAfterMs(error), resolve),
-        );
-      }
-  }
-
   #track<T>(transfer: Promise<T>): Promise<T> {
     return this.#server?.trackTransfer?.(transfer) ?? transfer;
   }
@@ -199,22 +184,60 @@ class LiveFiles implements MediaFiles {
     return this.#server;
   }
 
-  async #load(attachment: Attachment, place: FilePlace): Promise<Blob> {
-    const { url } = await this.#fetchUrls(attachment, place);
-    const answer = await this.#fetch(this.#resolveUrl(url));
-    if (!answer.ok || answer.body === null)
-      throw new ClientError(
-        'BACKEND_UNAVAILABLE',
-        `the download failed with HTTP ${answer.status}`,
-      );
-    const { key = '', mimeType = '' } = attachment;
-    const parts =
-      key === ''
-        ? [await this.#track(answer.blob())]
-        : await this.#track(decryptStream(answer.body, attachment));
-    const file = toSafeBlob(parts, mimeType);
-    this.#addToCache(attachment.mediaId, file);
-    return file;
+  async #open(
+    file: Attachment,
+    place: FilePlace,
+    bytesMax: number,
+    options: OpenOptions,
+  ): Promise<Blob> {
+    // A limited download may get a rendition, which must not be mistaken for the file.
+    const id = bytesMax === Infinity ? file.mediaId : `${file.mediaId} ${bytesMax}`;
+    const held = this.#cache.get(file.mediaId) ?? this.#cache.get(id);
+    if (held !== undefined) return held;
+    const shared = this.#opening.get(id) ?? this.#startDownload(id, { file, place, bytesMax });
+    const caller = { ...options };
+    this.#opening.set(id, shared);
+    shared.callers.add(caller);
+    try {
+      return await untilAborted(options.signal, shared.file);
+    } finally {
+      shared.callers.delete(caller);
+      if (shared.callers.size === 0) {
+        this.#opening.delete(id);
+        shared.canceler.abort();
+      }
+    }
+  }
+
+  #startDownload(
+    id: string,
+    wanted: { file: Attachment; place: FilePlace; bytesMax: number },
+  ): SharedDownload {
+    const canceler = new AbortController();
+    const callers = new Set<OpenOptions>();
+    const { signal } = canceler;
+    const chunks = this.#unfinished?.id === id ? this.#unfinished.chunks : [];
+    if (chunks.length > 0) this.#unfinished = undefined;
+    const download = downloadChunks({
+      ...{ ...wanted, server: this.#requireServer(), fetch: this.#fetch, signal },
+      firstChunk: chunks.length,
+      onProgress: (done) => {
+        for (const { onProgress } of callers) onProgress?.(done);
+      },
+    });
+    const collect = async (): Promise<Blob> => {
+      try {
+        for await (const chunk of download) chunks.push(new Blob([chunk]));
+      } catch (error) {
+        if (chunks.length > 0 && !signal.aborted) this.#unfinished = { id, chunks };
+        throw error;
+      }
+      const blob = toSafeBlob(chunks, wanted.file.mimeType);
+      const isOriginal = blob.size === wanted.file.sizeBytes;
+      if (!signal.aborted) this.#addToCache(isOriginal ? wanted.file.mediaId : id, blob);
+      return blob;
+    };
+    return { file: collect(), canceler, callers };
   }
 
   #addToCache(mediaId: string, file: Blob): void {
@@ -232,36 +255,4 @@ class LiveFiles implements MediaFiles {
 /** Blob URLs share the page's origin, so a blob must never have a type that the browser would open as a document. */
 function toSafeBlob(parts: Blob[], mimeType = ''): Blob {
   return new Blob(parts, { type: SHOWN.test(mimeType) ? mimeType : 'application/octet-stream' });
-}
-
-/** Decrypts chunk by chunk, so that the full ciphertext and plaintext are never both in memory. */
-async function decryptStream(
-  body: ReadableStream<Uint8Array>,
-  { key = '', sizeBytes = 0 }: Attachment,
-): Promise<Blob[]> {
-  const seal = await FileCipher.of(fromBase64(key));
-  const last = countChunks(sizeBytes) - 1;
-  const chunks: Blob[] = [];
-  const sealed: Bytes = new Uint8Array(ENCRYPTED_CHUNK_BYTES);
-  let filled = 0;
-  const next = async (): Promise<void> => {
-    const number = chunks.length;
-    chunks.push(new Blob([await seal.open(sealed.slice(0, filled), number, number === last)]));
-    filled = 0;
-  };
-  const reader = body.getReader();
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    for (let at = 0; at < value.length; ) {
-      const taken = Math.min(ENCRYPTED_CHUNK_BYTES - filled, value.length - at);
-      sealed.set(value.subarray(at, at + taken), filled);
-      filled += taken;
-      at += taken;
-      if (filled === ENCRYPTED_CHUNK_BYTES) await next();
-    }
-  }
-  if (filled > 0) await next();
-  if (chunks.length !== last + 1) throw new ClientError('CORRUPT_ENTRY', 'the file is incomplete');
-  return chunks;
 }
