@@ -111,7 +111,7 @@ Conversations.RevokeInvite: Revokes an invitation and removes the guests who joi
 Conversations.GetInvite: Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per minute per IP address.
 Conversations.AcceptInvite: Joins the group with an invitation code. The call also succeeds if you are already a member.
 Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
-Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages.
+Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages or can be linked.
 Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
 Keys.PutVault: Writes an entry to your vault, which is shared by your devices and encrypted on the client. Set \`version\` to the version that you are replacing, or omit it for a new entry. To delete the entry, leave \`sealed\` empty.
 Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
@@ -736,13 +736,13 @@ PutKeysRequest.replaceUnusedKey: The account's current key. Like \`replace\`, bu
 PutKeysResponse.packages: The number of remaining packages, excluding the last-resort package.
 GetKeysRequest.userIds: At most 200 IDs. Defaults to the caller.
 GetKeysResponse.accounts: Accounts that have no keys are omitted.
-AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Always false for bots.
+AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Unless the account is \`stranded\`, a device also counts if it has written the vault entry \`capable/<deviceId>\`. Always false for bots.
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
 AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.
-VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\` or \`keys/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
+VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\`, \`keys/\` or \`capable/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
 VaultEntry.version: Increases by one on each write.
 VaultEntry.sealed: At most 190 KiB, so that it fits in a frame even when encoded as JSON.
 PutVaultRequest.sealed: If empty, the entry is deleted.

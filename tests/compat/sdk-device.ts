@@ -87,6 +87,16 @@ export class SdkDevice {
     return this;
   }
 
+  /** Signs in as a new device, which `by` then links. */
+  async link(username: string, by: SdkDevice): Promise<this> {
+    this.userId = (await this.#auth.logIn({ username, password: PASSWORD })).userId;
+    await this.#start('locked');
+    const { code, linked } = await this.e2ee.link();
+    await by.e2ee.approve(code);
+    await linked;
+    return this;
+  }
+
   async stop(): Promise<DeviceState> {
     await (this.client as main.Client | undefined)?.stop();
     const own: main.StorePut<main.OwnTable>[] = [];

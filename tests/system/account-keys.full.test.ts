@@ -156,6 +156,20 @@ describe('account keys', () => {
     await assertRejected(identity.putKeys(ann, buildPutRequest([])), 'VERSION_CONFLICT');
   });
 
+  it('an account stays ready with a device that can be linked, unless its keys are stranded', async () => {
+    const { identity } = node;
+    await identity.putKeys(ann, buildPutRequest(['a']));
+    const browser = await anotherDevice('ann');
+    assert.equal(await isReady(ann), false);
+    const entry = { sealed: KEY, version: 0 };
+    await identity.putVault(browser, { name: `capable/${browser.deviceId}`, ...entry });
+    assert.equal(await isReady(ann), true);
+    await identity.revokeSession(ann, 'current');
+    assert.equal(await isReady(ann), false);
+    await identity.putVault(browser, { name: 'recovery', ...entry });
+    assert.equal(await isReady(ann), true);
+  });
+
   it('malformed keys are rejected', async () => {
     const { identity } = node;
     const cases: readonly [Partial<PutKeysRequest>, string][] = [

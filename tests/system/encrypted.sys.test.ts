@@ -238,14 +238,14 @@ describe('encrypted conversations', () => {
     const { code, linked } = await phone.e2ee.link();
     await laptop.e2ee.approve(code);
     await linked;
-    await laptop.e2ee.newRecoveryCode();
+    await phone.e2ee.newRecoveryCode();
     assert.equal((await laptop.e2ee.keyHolders()).length, 2);
     const newPassword = 'a longer and better passphrase';
     await auth.changePassword({ oldPassword: account.password, newPassword });
-    // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. Rotating the
-    // keys invalidates the recovery code.
+    // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. The rotation
+    // invalidates the recovery key, because the removed phone created it.
     (laptop.e2ee as unknown as EncryptionPort).online();
-    await waitFor(() => !laptop.e2ee.state.get().hasRecovery, 'the keys are rotated');
+    await waitFor(() => laptop.e2ee.state.get().recoveryProblem === 'invalidated', 'the rotation');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);
 
     const args = [PARLEY, 'user', 'reset-password', account.username, '--json'];

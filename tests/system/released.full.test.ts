@@ -16,7 +16,7 @@ import {
   EmbeddedPostgres,
   findRunningPostgres,
 } from '../../platform/postgres/embedded-postgres.ts';
-import { RELEASES, type Release } from '../../tools/releases.ts';
+import { LATEST_RELEASE, RELEASES, type Release } from '../../tools/releases.ts';
 import {
   SdkDevice,
   loadCurrentSdk,
@@ -189,6 +189,35 @@ function testEncryption({ commit }: Release): void {
     await group.send({ text: { body: 'Welcome' } }).accepted;
     await waitFor(() => recipients.size === 2, 'both released devices to decrypt the message');
   });
+
+  if (commit === LATEST_RELEASE.commit)
+    it('a released device shares a recovery key, and the current SDK reports when that invalidates it', async () => {
+      const current = await newDevice('current').signUp('mixed');
+      const rotate = async (): Promise<unknown> => {
+        await current.e2ee.changeKeys();
+        return current.e2ee.state.get().recoveryProblem;
+      };
+      const waitForProblem = (problem: string): Promise<unknown> =>
+        waitFor(async () => {
+          await current.e2ee.approve(current.e2ee.newLinkCode()).catch(() => undefined);
+          return current.e2ee.state.get().recoveryProblem === problem;
+        }, `the problem ${problem}`);
+      const released = await newDevice('released').link('mixed', current);
+      await current.e2ee.newRecoveryCode();
+      assert.equal(await rotate(), undefined);
+      await released.e2ee.changeKeys();
+      await waitForProblem('invalidated');
+      await released.e2ee.newRecoveryCode();
+      await waitForProblem('legacy');
+      assert.equal(await rotate(), 'invalidated');
+
+      await newDevice('released').recover('mixed', await current.e2ee.newRecoveryCode());
+      await waitFor(async () => {
+        const request = { names: ['encrypted'] };
+        return (await current.client.call<{ entries?: [] }>('Keys.GetVault', request)).entries;
+      }, 'the usage marker');
+      assert.equal(await rotate(), 'invalidated');
+    });
 
   for (const [creator, peer] of [
     ['released', 'current'],

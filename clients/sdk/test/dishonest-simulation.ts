@@ -1,8 +1,9 @@
 /**
  * The dishonest-server mode of the simulation. Two users send messages while the server drops flags, adds a fake
- * member, replays or withholds commits, and keeps removed devices. The simulation checks that plaintext never leaks,
+ * member, replays or withholds commits, and keeps removed devices and former recovery keys. The simulation checks that plaintext never leaks,
  * that a reader cannot be added without anyone noticing, and that a removed device cannot read anything that its
- * account sends afterward.
+ * account sends afterward, even with a recovery key that it created. A key that is reported as valid must recover
+ * everything.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
@@ -30,6 +31,8 @@ export interface DishonestOutcome {
   overheard: number;
   /** The number of messages that a removed device was unable to decrypt. */
   lockedOut: number;
+  /** The number of messages that a recovery key restored. */
+  recovered: number;
   readonly faults: string[];
 }
 
@@ -42,6 +45,14 @@ interface SentMessage {
   readonly showedSpy: boolean;
   /** The devices that the sender's account had already removed when the message was sent. */
   readonly removed: readonly E2eeDevice[];
+}
+
+interface SavedKey {
+  readonly code: string;
+  /** The device that created the key. */
+  readonly by: E2eeDevice;
+  /** The server's copies of the key's vault entries. */
+  readonly entries: readonly (readonly [name: string, sealed: string])[];
 }
 
 const MISBEHAVIORS: readonly Misbehavior[] = [
@@ -69,12 +80,16 @@ export class DishonestSimulation {
   #group: ConversationId = '';
   /** Contains `<user> <conversation>` for each conversation that at least one of the user's devices knows is encrypted. */
   readonly #known = new Set<string>();
+  readonly #keys: SavedKey[] = [];
+  /** The key that must recover everything. */
+  #validKey: SavedKey | undefined;
   readonly #written: SentMessage[] = [];
   readonly #outcome: DishonestOutcome = {
     encrypted: 0,
     refused: 0,
     overheard: 0,
     lockedOut: 0,
+    recovered: 0,
     faults: [],
   };
 
@@ -91,7 +106,7 @@ export class DishonestSimulation {
       const ana = await this.#start(ANA);
       this.#devices = [ana, await this.#start(BO)];
       const spy = await this.#start(SPY);
-      await this.#link(ana);
+      await this.#createKey(this.#random.pick([ana, await this.#link(ana)]));
       this.#group = this.#server.createGroup(1, [ANA, BO]).id;
       // Record the same state that `client.encrypted.createGroup` would.
       ana.port.markEncrypted(this.#group);
@@ -100,6 +115,7 @@ export class DishonestSimulation {
       this.#server.lies = {};
       await this.#checkReaders(spy);
       await this.#checkRemoved();
+      await this.#checkRecovery();
       for (const device of this.#all) await device.port.stop();
       return this.#outcome;
     });
@@ -133,6 +149,9 @@ export class DishonestSimulation {
       server.lies = { ...server.lies, hidesVault: true };
       device = await this.#link(device);
     } else if (dice === 6 && isAna && this.#removed.length === 0) await this.#removeOthers(device);
+    else if (dice === 7 && isAna && this.#removed.length === 0)
+      device = await this.#resetPassword(device);
+    else if (dice === 8 && isAna) await this.#createKey(device);
     if (random.below(2) === 0) await this.#read(device, id);
     else device.refresh(id);
     await this.#write(device, id);
@@ -161,18 +180,75 @@ export class DishonestSimulation {
     return device;
   }
 
+  async #createKey(by: E2eeDevice): Promise<void> {
+    const code = await by.e2ee.newRecoveryCode();
+    const entries = [...(this.#server.vaults.get(ANA) ?? [])].flatMap(([name, { sealed = '' }]) =>
+      name.startsWith('recovery') ? [[name, sealed] as const] : [],
+    );
+    this.#validKey = { code, by, entries };
+    this.#keys.push(this.#validKey);
+  }
+
   /**
    * Simulates a password change. The server does not actually remove the other devices, and gives clones of those
    * devices access to all of its data.
    */
   async #removeOthers(device: E2eeDevice): Promise<void> {
+    await this.#stealOthers(device);
+    this.#server.lies = { ...this.#server.lies, keepsDevices: true };
+    await device.e2ee.removeOtherDevices();
+    await this.#restoreStolenKey(device);
+  }
+
+  /** The server removes the devices as it should, because a device that it keeps would receive the new keys. */
+  async #resetPassword(device: E2eeDevice): Promise<E2eeDevice> {
+    await this.#stealOthers(device);
+    await device.port.stop();
+    this.#server.resetPassword(ANA);
+    const next = device.signInAgain(`dev_${this.#all.length}`);
+    this.#all.push(next);
+    this.#devices = this.#devices.map((each) => (each === device ? next : each));
+    await next.start();
+    await next.until(() => !this.#server.vaults.get(ANA)?.has('rotate'));
+    await this.#restoreStolenKey(next);
+    return next;
+  }
+
+  async #stealOthers(device: E2eeDevice): Promise<void> {
     const others = this.#devices.filter((each) => each !== device && each.parts.user === ANA);
     this.#devices = this.#devices.filter((each) => !others.includes(each));
     this.#removed = others.map((each) => each.clone());
     this.#all.push(...this.#removed);
     for (const each of others) await each.port.stop();
-    this.#server.lies = { ...this.#server.lies, keepsDevices: true };
-    await device.e2ee.removeOtherDevices();
+    if (this.#validKey?.by !== device) this.#validKey = undefined;
+  }
+
+  /** Restores the entries of a key that a removed device created, and provokes another rotation. */
+  async #restoreStolenKey(device: E2eeDevice): Promise<void> {
+    const { hasRecovery, recoveryProblem } = device.e2ee.state.get();
+    if (this.#validKey ? !hasRecovery : recoveryProblem !== 'invalidated')
+      this.#outcome.faults.push(`recovery: ${device.parts.deviceId} reported a wrong state`);
+    const vault = this.#server.vaults.get(ANA);
+    const stolen = this.#keys.findLast((key) => this.#isStolen(key));
+    if (this.#validKey !== undefined || stolen === undefined) return;
+    for (const [name, sealed] of stolen.entries)
+      vault?.set(name, { version: (vault.get(name)?.version ?? 0) + 1, sealed });
+    await device.e2ee.changeKeys();
+  }
+
+  #isStolen({ by }: SavedKey): boolean {
+    return this.#removed.some(({ parts }) => parts.deviceId === by.parts.deviceId);
+  }
+
+  async #checkRecovery(): Promise<void> {
+    if (this.#validKey === undefined) return;
+    const device = await this.#start(ANA);
+    await device.e2ee.recover(this.#validKey.code);
+    const recovered = await this.#decryptAllTexts(device);
+    // A dishonest server can keep messages from the whole account, so only the account's own messages count.
+    for (const { text } of this.#written.filter((each) => each.device.parts.user === ANA))
+      if (recovered.has(text)) this.#outcome.recovered++;
+      else this.#outcome.faults.push(`recovery: the key did not restore "${text}"`);
   }
 
   async #read(device: E2eeDevice, id: ConversationId): Promise<void> {
@@ -226,6 +302,8 @@ export class DishonestSimulation {
 
   async #checkRemoved(): Promise<void> {
     for (const thief of this.#removed) {
+      for (const key of this.#keys.filter((each) => this.#isStolen(each)))
+        await thief.e2ee.recover(key.code).catch(() => undefined);
       const read = await this.#decryptAllTexts(thief);
       for (const { text } of this.#written.filter(({ removed }) => removed.includes(thief)))
         if (read.has(text))
@@ -261,11 +339,12 @@ export async function runDishonestSimulations(
     refused: 0,
     overheard: 0,
     lockedOut: 0,
+    recovered: 0,
     faults: [],
   };
   for (const seed of seeds) {
     const outcome = await new DishonestSimulation({ seed, steps }).run();
-    for (const name of ['encrypted', 'refused', 'overheard', 'lockedOut'] as const)
+    for (const name of ['encrypted', 'refused', 'overheard', 'lockedOut', 'recovered'] as const)
       sum[name] += outcome[name];
     sum.faults.push(...outcome.faults.map((fault) => `seed ${seed}: ${fault}`));
   }

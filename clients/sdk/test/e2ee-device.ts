@@ -102,6 +102,12 @@ export class E2eeDevice {
     return copy;
   }
 
+  /** Signs in again after a password reset. The storage stays, but the server assigns a new device ID. */
+  signInAgain(deviceId: string): E2eeDevice {
+    this.#life++;
+    return new E2eeDevice({ ...this.parts, deviceId }, new Map(this.storage));
+  }
+
   async start(): Promise<void> {
     this.port.online();
     await this.until(() => this.e2ee.state.get().phase !== 'starting');

@@ -95,7 +95,15 @@ export class E2eeServer {
   removeDevice(user: UserId, device: string): void {
     this.devices.get(user)?.delete(device);
     this.#keys.get(user)?.devices.delete(device);
-    for (const kind of ['device', 'keys']) this.vaults.get(user)?.delete(`${kind}/${device}`);
+    for (const kind of ['device', 'keys', 'capable'])
+      this.vaults.get(user)?.delete(`${kind}/${device}`);
+  }
+
+  /** Removes the devices that hold keys and requests a rotation, as a password reset does. */
+  resetPassword(user: UserId): void {
+    for (const device of this.devices.get(user) ?? []) this.removeDevice(user, device);
+    if (!this.#vault(user).has('rotate'))
+      this.#vault(user).set('rotate', { version: 1, sealed: 'AQ==' });
   }
 
   /** Whether all of the account's devices have uploaded keys. */
@@ -103,6 +111,16 @@ export class E2eeServer {
     const keys = this.#keys.get(user);
     const devices = [...(this.devices.get(user) ?? [])];
     return keys !== undefined && devices.every((each) => keys.devices.has(each));
+  }
+
+  /** Whether each of the account's devices has the keys or can still get them. */
+  #canEncrypt(user: UserId, keys: Keys): boolean {
+    const vault = this.#vault(user);
+    const devices = [...(this.devices.get(user) ?? [])];
+    const isUsable = vault.has('recovery') || devices.some((each) => keys.devices.has(each));
+    return devices.every(
+      (each) => keys.devices.has(each) || (isUsable && vault.has(`capable/${each}`)),
+    );
   }
 
   /** Returns a function that rolls the server back to its current state, as if an operator had restored a backup. */
@@ -214,7 +232,9 @@ export class E2eeServer {
       const keys = this.#keys.get(userId);
       if (keys === undefined) return [];
       const left = userId === user ? { packages: keys.packages.length } : {};
-      return [{ userId, accountKey: keys.accountKey, ready: this.isReady(userId), ...left }];
+      return [
+        { userId, accountKey: keys.accountKey, ready: this.#canEncrypt(userId, keys), ...left },
+      ];
     });
     return { accounts };
   }

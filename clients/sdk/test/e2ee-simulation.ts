@@ -1,6 +1,6 @@
 /**
- * Simulates users with several devices who concurrently send messages, join and leave groups, lose their storage and
- * remove devices, while some responses are lost. The simulation tracks what each device is allowed to read, and at the
+ * Simulates users with several devices who concurrently send messages, join and leave groups, lose their storage,
+ * remove devices and reset passwords, while some responses are lost. The simulation tracks what each device is allowed to read, and at the
  * end compares that with what it can actually read.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
@@ -14,7 +14,10 @@ import { SeededScheduler } from './scheduler.ts';
 interface SimulatedUser {
   readonly user: UserId;
   readonly devices: E2eeDevice[];
-  recovery?: string;
+  /** The recovery key that must work, and the devices that created or received it. */
+  recovery?: { readonly code: string; readonly knownBy: Set<E2eeDevice | 'wiped'> };
+  /** True if a key has stopped working and has not been replaced. */
+  isKeyInvalid?: boolean;
   /** Earlier rows are unreadable because the account was reset. */
   readonly readsFrom: Map<ConversationId, number>;
 }
@@ -32,6 +35,8 @@ interface ForbiddenRange {
 interface Intruder {
   readonly device: E2eeDevice;
   readonly closed: readonly ForbiddenRange[];
+  /** A recovery key that the device knew. */
+  readonly code?: string | undefined;
 }
 
 export interface E2eeSimulationOptions {
@@ -56,6 +61,10 @@ export interface SimulationResult {
   restored: number;
   reset: number;
   removed: number;
+  passwordResets: number;
+  /** Key rotations that a recovery key survived, and those that invalidated one. */
+  survived: number;
+  invalidated: number;
   /** Messages that should have been readable but were not, and messages that were read but should not have been. */
   readonly faults: string[];
 }
@@ -88,17 +97,22 @@ export class E2eeSimulation {
     restored: 0,
     reset: 0,
     removed: 0,
+    passwordResets: 0,
+    survived: 0,
+    invalidated: 0,
     faults: [],
   };
   readonly #acts: readonly Action[] = [
-    [35, 'writes', (user, device) => this.#write(user, device)],
-    [48, 'three write at once', () => this.#writeAtOnce()],
-    [60, 'reads', (user, device) => device.read(this.#random.pick(this.#listConversations(user)))],
-    [74, 'members change', () => this.#changeMembers()],
-    [80, 'starts again', (_, device) => restartDevice(device)],
-    [83, 'is taken over', (user, device) => device.takeOver(this.#write(user, device))],
-    [87, 'loses its storage', (user, device) => this.#loseStorage(user, device)],
-    [91, 'is removed', (user, device) => this.#removeDevice(user, device)],
+    [28, 'writes', (user, device) => this.#write(user, device)],
+    [40, 'three write at once', () => this.#writeAtOnce()],
+    [50, 'reads', (user, device) => device.read(this.#random.pick(this.#listConversations(user)))],
+    [63, 'members change', () => this.#changeMembers()],
+    [68, 'starts again', (_, device) => restartDevice(device)],
+    [71, 'is taken over', (user, device) => device.takeOver(this.#write(user, device))],
+    [75, 'loses its storage', (user, device) => this.#loseStorage(user, device)],
+    [78, 'signs in after a reset', (user, device) => this.#resetPassword(user, device)],
+    [80, 'is joined by a recovered device', (user) => this.#newDevice(user, 'recovery')],
+    [85, 'is removed', (user, device) => this.#removeDevice(user, device)],
     [94, 'makes a recovery code', (user, device) => this.#newRecovery(user, device)],
     [97, 'is away, and weeks pass', (_, device) => this.#leave(device)],
     [100, 'repeats a commit', (user) => this.#repeatCommit(user)],
@@ -183,22 +197,24 @@ export class E2eeSimulation {
     await device.until(() => device.isReady);
   }
 
-  async #newDevice(user: SimulatedUser): Promise<void> {
+  async #newDevice(user: SimulatedUser, prefers?: 'recovery'): Promise<E2eeDevice> {
     const device = this.#device(user);
     await device.start();
-    await this.#letIn(user, device);
+    await this.#letIn(user, device, prefers);
+    return device;
   }
 
-  async #letIn(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+  async #letIn(user: SimulatedUser, device: E2eeDevice, prefers?: 'recovery'): Promise<void> {
     const other = user.devices.find((each) => each !== device && each.isReady);
     const { recovery } = user;
-    if (other !== undefined) {
+    if (other !== undefined && !(prefers && recovery)) {
       const { code, linked } = await device.retry(() => device.e2ee.link());
       await other.retry(() => other.e2ee.approve(code));
       await linked;
       this.#outcome.added++;
     } else if (recovery !== undefined) {
-      await device.retry(() => device.e2ee.recover(recovery));
+      await device.retry(() => device.e2ee.recover(recovery.code));
+      recovery.knownBy.add(device);
       this.#outcome.restored++;
     } else {
       await device.retry(() => device.e2ee.beginAnew());
@@ -210,7 +226,11 @@ export class E2eeSimulation {
   }
 
   async #newRecovery(user: SimulatedUser, device: E2eeDevice): Promise<void> {
-    user.recovery = await device.retry(() => device.e2ee.newRecoveryCode());
+    const code = await device.retry(() => device.e2ee.newRecoveryCode());
+    user.recovery = { code, knownBy: new Set([device]) };
+    user.isKeyInvalid = false;
+    // Publishes the key's record if that request was lost.
+    await checkKeys(device);
   }
 
   #leave(device: E2eeDevice): void {
@@ -237,13 +257,15 @@ export class E2eeSimulation {
 
   async #loseStorage(user: SimulatedUser, device: E2eeDevice): Promise<void> {
     device.storage.clear();
+    // The other devices cannot tell a wiped device from a replaced one.
+    if (user.recovery?.knownBy.delete(device)) user.recovery.knownBy.add('wiped');
     await restartDevice(device);
     if (!device.isReady) await this.#letIn(user, device);
   }
 
   async #removeDevice(user: SimulatedUser, device: E2eeDevice): Promise<void> {
     const other = user.devices.find((each) => each !== device);
-    if (other === undefined) return this.#newDevice(user);
+    if (other === undefined) return void (await this.#newDevice(user));
     user.devices.splice(user.devices.indexOf(device), 1);
     this.#outcome.removed++;
     const stolen = device.clone();
@@ -251,13 +273,68 @@ export class E2eeSimulation {
     this.#server.removeDevice(user.user, device.parts.deviceId);
     await device.port.stop();
     await other.retry(() => other.e2ee.changeKeys());
-    delete user.recovery;
+    this.#recordRotation(user, other, [[device, stolen]]);
+    // Other users learn about the new keys within an hour.
+    for (const each of user.devices) each.port.online();
+  }
+
+  /** Removes every device. The user then signs in on the same device, or recovers on a new one. */
+  async #resetPassword(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+    this.#outcome.passwordResets++;
+    const isSame = user.recovery === undefined || this.#random.below(3) > 0;
+    // The device must have the latest keys, because the reset deletes any that are waiting for it.
+    await checkKeys(device);
+    const former = user.devices.splice(0);
+    const lost = former.filter((each) => !isSame || each !== device);
+    const stolen = lost.map((each) => [each, each.clone()] as const);
+    for (const each of former) {
+      each.isRemoved = true;
+      await each.port.stop();
+    }
+    this.#server.resetPassword(user.user);
+    const next = isSame ? device.signInAgain(this.#newDeviceId(user)) : await this.#newDevice(user);
+    if (isSame) {
+      user.devices.push(next);
+      if (user.recovery?.knownBy.delete(device)) user.recovery.knownBy.add(next);
+      await next.start();
+    }
+    const owesCommits = (): boolean =>
+      [...next.storage.values()].some(({ key }) => key[1] === 'renew');
+    await next.until(() => !this.#server.vaults.get(user.user)?.has('rotate') && !owesCommits());
+    this.#recordRotation(user, next, stolen);
+  }
+
+  /** Call this after `by` has rotated the keys. Each removed device is paired with the attacker's copy. */
+  #recordRotation(
+    user: SimulatedUser,
+    by: E2eeDevice,
+    removed: readonly (readonly [E2eeDevice, E2eeDevice])[],
+  ): void {
+    const { recovery } = user;
     const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
       return { id, from: rows.length + 1, end: Infinity, isMembers: false };
     });
-    this.#intruders.push({ device: stolen, closed });
-    // Other users learn about the new keys within an hour.
-    for (const each of user.devices) each.port.online();
+    for (const [device, copy] of removed) {
+      const code = recovery?.knownBy.has(device) ? recovery.code : undefined;
+      this.#intruders.push({ device: copy, closed, code });
+    }
+    if (recovery === undefined) return;
+    const survives = [...recovery.knownBy].every((each) => user.devices.some((d) => d === each));
+    this.#outcome[survives ? 'survived' : 'invalidated']++;
+    if (!survives) {
+      delete user.recovery;
+      user.isKeyInvalid = true;
+    }
+    this.#verifyRecoveryState(user, by);
+  }
+
+  #verifyRecoveryState({ recovery, isKeyInvalid }: SimulatedUser, device: E2eeDevice): void {
+    const { hasRecovery, recoveryProblem } = device.e2ee.state.get();
+    const expected = isKeyInvalid ? 'invalidated' : undefined;
+    if (hasRecovery !== (recovery !== undefined) || recoveryProblem !== expected)
+      this.#outcome.faults.push(
+        `${device.parts.deviceId} reports hasRecovery ${hasRecovery} and ${recoveryProblem}`,
+      );
   }
 
   async #verify(): Promise<SimulationResult> {
@@ -267,6 +344,16 @@ export class E2eeSimulation {
         device.isLossy = false;
         device.port.online();
       }
+    for (const user of this.#users) {
+      for (const device of user.devices) {
+        await checkKeys(device);
+        this.#verifyRecoveryState(user, device);
+      }
+      // The loop below then checks that the key recovered everything.
+      if (user.recovery !== undefined) (await this.#newDevice(user, 'recovery')).isLossy = false;
+    }
+    for (const { device, code } of this.#intruders)
+      if (code !== undefined) await device.e2ee.recover(code).catch(() => undefined);
     for (const user of this.#users)
       for (const device of user.devices)
         for (const log of this.#server.logs.values())
@@ -299,7 +386,7 @@ export class E2eeSimulation {
   #device(person: SimulatedUser): E2eeDevice {
     const { user, devices } = person;
     const peers = this.#users.map((each) => each.user);
-    const deviceId = `dev_${user.slice(-1)}_${++this.#count}`;
+    const deviceId = this.#newDeviceId(person);
     const parts = {
       server: this.#server,
       user,
@@ -311,6 +398,10 @@ export class E2eeSimulation {
     const device = new E2eeDevice(parts);
     devices.push(device);
     return device;
+  }
+
+  #newDeviceId({ user }: SimulatedUser): string {
+    return `dev_${user.slice(-1)}_${++this.#count}`;
   }
 
   /** Picks a connected device if there is one. */
@@ -327,6 +418,15 @@ export class E2eeSimulation {
     const groups = this.#groups.filter(({ members }) => members.has(user)).map(({ id }) => id);
     return [...groups, ...this.#users.map((each) => directConversationId(user, each.user))];
   }
+}
+
+/** Waits for a complete check of the vault, which `approve` runs before it rejects an unknown code. */
+async function checkKeys(device: E2eeDevice): Promise<void> {
+  await device
+    .retry(() => device.e2ee.approve(device.e2ee.newLinkCode()))
+    .catch((error: unknown) => {
+      if (getReason(error) !== 'BAD_FIELD') throw error;
+    });
 }
 
 async function restartDevice(device: E2eeDevice): Promise<void> {

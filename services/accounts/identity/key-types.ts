@@ -20,7 +20,7 @@ export interface PutKeysRequest {
 export interface AccountKeys {
   readonly userId: UserId;
   readonly accountKey: Uint8Array;
-  /** True if every recently active device has uploaded keys. */
+  /** True if every recently active device has uploaded keys, or can be linked while the keys are not stranded. */
   readonly ready: boolean;
   /** Set if neither a signed-in device nor a recovery key has the keys. */
   readonly stranded?: true;

@@ -4,22 +4,14 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
-import { ClientError, shouldRetryLater, getReason } from '../protocol/errors.ts';
+import { ClientError, isPermanentError, shouldRetryLater, getReason } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
-import {
-  badCodeError,
-  createLinkCode,
-  createRecoveryCode,
-  parseLinkCode,
-  deriveRecoveryKey,
-} from './codes.ts';
+import { badCodeError, createLinkCode, parseLinkCode } from './codes.ts';
 import {
   toAccount,
-  decodeHandover,
   type DeviceKey,
   type DeviceIdentity,
   readDeviceKey,
-  encodeJson,
   type Handover,
   verifySignedEntry,
   verifyPendingEntry,
@@ -37,6 +29,8 @@ import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
 import { RECORD, RENEW_MS, ROTATE, UNUSED, UNUSED_KEPT_MS } from './key-upkeep.ts';
 import { type OwnPackage, OwnPackages, PACKAGES } from './own-packages.ts';
+import { RECOVERY } from './recovery-entry.ts';
+import { RECOVERY_KEY, RecoveryKeys, type RecoveryRecord } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
@@ -62,6 +56,7 @@ export interface DeviceRecord {
   readonly recipients?: readonly string[];
   /** True while another device may replace the keys, and false once they are in use. Undefined if not decided yet. */
   readonly isUnused?: boolean;
+  readonly recovery?: RecoveryRecord;
 }
 
 interface AccountKeysOptions {
@@ -84,7 +79,6 @@ export interface PublishedKey {
   readonly sinceTimeMs?: number;
 }
 
-const RECOVERY = 'recovery';
 const REVOKED_MAX = 1_000;
 const KEY_BYTES = 32;
 const TRIES_MAX = 5;
@@ -93,6 +87,7 @@ export class AccountKeys {
   readonly #options: AccountKeysOptions;
   readonly #vault: Vault;
   readonly #packages: OwnPackages;
+  readonly #recovery: RecoveryKeys;
   readonly #queue = new SerialQueue();
   readonly #saves = new SerialQueue();
   #record: DeviceRecord | undefined;
@@ -111,6 +106,20 @@ export class AccountKeys {
       groups,
       host: client.host,
       packagesMax,
+    });
+    this.#recovery = new RecoveryKeys({
+      vault: this.#vault,
+      suite: groups.suite,
+      encrypted: options.encrypted,
+      me: () => client.me(),
+      getDeviceKey: () => this.#getRecord().deviceKey.publicKey,
+      getRecord: () => this.#record?.recovery ?? {},
+      save: (recovery) => this.#save({ recovery }),
+      buildHandover: () => this.#buildHandover(this.#getSecrets()),
+      listRecipients: async () => [
+        this.#getRecord().deviceKey.publicKey,
+        ...(await this.#listRecipients()).map(({ sealed }) => toBase64(readDeviceKey(sealed))),
+      ],
     });
   }
 
@@ -140,7 +149,7 @@ export class AccountKeys {
   }
 
   get isRotationDue(): boolean {
-    return this.#isRotationDue && !this.#isLocked;
+    return (this.#isRotationDue || this.#recovery.isPlanted) && !this.#isLocked;
   }
 
   get revoked(): readonly string[] {
@@ -229,30 +238,27 @@ export class AccountKeys {
   async newRecoveryCode(): Promise<string> {
     await this.check();
     await this.beginUse();
-    const secrets = this.#requireUnlocked();
-    const code = createRecoveryCode();
-    const key = toBase64(deriveRecoveryKey(code, this.#options.client.me()));
-    const sealed = await encryptEntry(RECOVERY, encodeJson(this.#buildHandover(secrets)), {
-      number: 0,
-      key,
+    return this.#queue.run(async () => {
+      this.#requireUnlocked();
+      const code = await this.#recovery.create();
+      this.#setState({ hasRecovery: true, recoveryProblem: undefined });
+      // The code already works and has replaced the former one, so it must be shown. The next check repeats this step.
+      await this.#recovery.update('check').catch(() => undefined);
+      return code;
     });
-    const former = (await this.#vault.read(RECOVERY)).get(RECOVERY);
-    await this.#vault.put(RECOVERY, sealed, former?.version ?? 0);
-    this.#setState({ hasRecovery: true });
-    return code;
   }
 
-  async recover(code: string): Promise<void> {
-    const key = toBase64(deriveRecoveryKey(code, this.#options.client.me()));
-    const entry = (await this.#vault.read(RECOVERY)).get(RECOVERY);
-    const open = entry === undefined ? undefined : await decryptEntry(entry, [{ number: 0, key }]);
-    if (open === undefined) throw badCodeError('is incorrect');
-    await this.#save({
-      secrets: await this.#receive(decodeHandover(open)),
-      code: undefined,
-      isUnused: false,
+  recover(code: string): Promise<void> {
+    return this.#queue.run(async () => {
+      const secrets = await this.#receive(await this.#recovery.open(code));
+      // An outdated entry must not take newer keys from a device that has them.
+      const held = this.#record?.secrets;
+      const more = held?.privateKey === secrets.privateKey ? held.vaultKeys : [];
+      const vaultKeys = mergeKeys(secrets.vaultKeys, more);
+      await this.#save({ secrets: { ...secrets, vaultKeys }, code: undefined, isUnused: false });
+      await this.#check();
+      if (this.#isLocked) throw badCodeError('unlocks only keys that have been replaced');
     });
-    await this.check();
   }
 
   /** Returns the code that another device uses to link this one. */
@@ -285,12 +291,13 @@ export class AccountKeys {
   /** Creates a new account key and vault. The new keys cannot decrypt anything that was encrypted for the old ones. */
   beginAnew(): Promise<void> {
     return this.#queue.run(async () => {
-      const former = (await this.#vault.read(PACKAGES, RECOVERY)).values();
+      const former = (await this.#vault.read(PACKAGES, RECOVERY, RECOVERY_KEY)).values();
       const numbers = [...former].map(({ sealed }) => readKeyNumber(sealed));
       const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
       const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });
       await this.#packages.generate(account, secrets.vaultKeys, 'reset');
+      await this.#retry(() => this.#recovery.update('rotation'));
       await this.#finishRotation();
       await this.#check();
     });
@@ -400,7 +407,12 @@ export class AccountKeys {
     if (isOffered !== true) return;
     const own = (await this.fetchPublished([])).get(client.me()) ?? (await this.#setUp());
     const [keys, device] = [this.#entryName('keys'), this.#entryName('device')];
-    const found = await this.#vault.read(keys, device, RECOVERY, PACKAGES, ROTATE);
+    const capable = this.#entryName('capable');
+    const names = [keys, device, capable, RECOVERY, RECOVERY_KEY, PACKAGES, ROTATE];
+    let found: ReadonlyMap<string, VaultEntry> = await this.#vault.read(...names);
+    // Tells the server that this device can be linked, so that it is no reason to start chats in plaintext.
+    if (!client.isOptional() && !found.has(capable))
+      await this.#vault.put(capable, Uint8Array.of(1), 0).catch(ignorePermanent);
     this.#isRotationDue = found.has(ROTATE);
     await this.#adopt(found.get(keys));
     const secrets = this.#record?.secrets;
@@ -408,14 +420,20 @@ export class AccountKeys {
     // Another device rotated the keys and did not share them with this device.
     const isLeftOut = packages !== undefined && readKeyNumber(packages.sealed) > this.keyNumber;
     this.#isLocked = secrets?.publicKey !== own.accountKey || isLeftOut;
-    if (!this.#isLocked) {
-      if (this.#record?.isChanging === true) await this.#distribute();
-      await this.#signDevice(found.get(device));
+    if (this.#isLocked) await this.#recovery.observe(found);
+    else {
+      const signed = found.get(device);
+      const isChanging = this.#record?.isChanging === true;
+      if (isChanging) await this.#distribute();
+      const updating = this.#recovery.update('check', isChanging ? undefined : found);
+      found = (await updating.catch(ignorePermanent)) ?? found;
+      await this.#signDevice(signed);
       await this.#publish(own.packages ?? 0);
     }
     this.#setState({
       phase: this.#isLocked ? 'locked' : 'ready',
-      hasRecovery: found.has(RECOVERY),
+      recoveryProblem: undefined,
+      ...this.#recovery.getState(found, this.#isLocked),
     });
     this.#isChecked = true;
   }
@@ -458,30 +476,53 @@ export class AccountKeys {
   }
 
   #buildHandover(secrets: Secrets): Handover {
-    return { ...secrets, revoked: this.revoked, encrypted: this.#options.encrypted.recent };
+    const { revoked } = this;
+    const retiredRecovery = this.#record?.recovery?.retired ?? [];
+    return { ...secrets, revoked, retiredRecovery, encrypted: this.#options.encrypted.recent };
   }
 
-  async #receive({ revoked = [], encrypted = [], ...secrets }: Handover): Promise<Secrets> {
+  async #receive(handover: Handover): Promise<Secrets> {
+    const { revoked = [], encrypted = [], retiredRecovery = [], ...secrets } = handover;
     for (const id of encrypted) this.#options.encrypted.add(id);
     await this.revoke(revoked);
+    await this.#recovery.retire(retiredRecovery);
     return secrets;
   }
 
-  /** Distributes the new keys to the other devices before anything is encrypted with them. Runs again after a crash. */
+  /**
+   * Distributes the new keys to the recovery key and the other devices before anything is encrypted with them. Runs
+   * again after a crash.
+   */
   async #distribute(): Promise<void> {
     const { userId } = this.#getDevice();
-    const account = toAccount(userId, this.#getSecrets());
-    for (const entry of await this.#vault.list('device/')) {
+    const recipients = await this.#listRecipients();
+    const found = await this.#retry(() => this.#recovery.update('rotation'));
+    this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
+    for (const entry of recipients) {
       const device = { userId, deviceId: parseDeviceId(entry) };
-      const isOther = device.deviceId !== this.#getDevice().deviceId;
-      if (isOther && this.#getRecord().isAlone === true) await this.revoke([device.deviceId]);
-      if (this.revoked.includes(device.deviceId)) continue;
-      if (await verifySignedEntry(device, entry.sealed, account, this.#suite))
-        await this.#sendKeys(device, entry.sealed, this.#getSecrets());
+      await this.#sendKeys(device, entry.sealed, this.#getSecrets());
     }
+    const account = toAccount(userId, this.#getSecrets());
     await this.#packages.generate(account, this.#getSecrets().vaultKeys, 'all');
     await this.#finishRotation();
     await this.#save({ isChanging: false });
+  }
+
+  /** Returns the entries of the devices that may receive new keys. */
+  async #listRecipients(): Promise<VaultEntry[]> {
+    const { userId, deviceId } = this.#getDevice();
+    const account = toAccount(userId, this.#getSecrets());
+    const { isChanging, isAlone } = this.#getRecord();
+    const recipients: VaultEntry[] = [];
+    for (const entry of await this.#vault.list('device/')) {
+      const device = { userId, deviceId: parseDeviceId(entry) };
+      if (device.deviceId !== deviceId && isChanging && isAlone)
+        await this.revoke([device.deviceId]);
+      if (this.revoked.includes(device.deviceId)) continue;
+      if (await verifySignedEntry(device, entry.sealed, account, this.#suite))
+        recipients.push(entry);
+    }
+    return recipients;
   }
 
   async #sendKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<void> {
@@ -499,13 +540,18 @@ export class AccountKeys {
    * Also retries if a response is lost. Otherwise the user would have to enter the code again, which is impossible
    * because a device stops displaying its code once it has been linked.
    */
-  async #replace(name: string, sealed: Bytes | undefined): Promise<void> {
+  #replace(name: string, sealed: Bytes | undefined): Promise<void> {
+    return this.#retry(async () => {
+      const former = (await this.#vault.read(name)).get(name);
+      if (former !== undefined || sealed !== undefined)
+        await this.#vault.put(name, sealed, former?.version ?? 0);
+    });
+  }
+
+  async #retry<T>(action: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
-        const former = (await this.#vault.read(name)).get(name);
-        if (former !== undefined || sealed !== undefined)
-          await this.#vault.put(name, sealed, former?.version ?? 0);
-        return;
+        return await action();
       } catch (error) {
         const mayPass =
           getReason(error) === 'VERSION_CONFLICT' || shouldRetryLater(getReason(error));
@@ -514,10 +560,7 @@ export class AccountKeys {
     }
   }
 
-  /** The recovery code only unlocks the previous keys, so it is removed along with those keys. */
   async #finishRotation(): Promise<void> {
-    await this.#replace(RECOVERY, undefined);
-    this.#setState({ hasRecovery: false });
     await this.#replace(ROTATE, undefined);
     this.#isRotationDue = false;
   }
@@ -597,20 +640,29 @@ export class AccountKeys {
     return { userId: client.me(), deviceId: client.deviceId() };
   }
 
-  #entryName(kind: 'device' | 'keys'): string {
+  #entryName(kind: 'device' | 'keys' | 'capable'): string {
     return `${kind}/${this.#options.client.deviceId()}`;
   }
 
   #setState(change: Partial<EncryptionState>): void {
     const { state } = this.#options;
     const before = state.get();
-    const next = { ...before, ...change };
-    if (next.phase !== before.phase || next.hasRecovery !== before.hasRecovery) state.set(next);
+    const { recoveryProblem, ...next } = { ...before, ...change };
+    const isSame =
+      next.phase === before.phase &&
+      next.hasRecovery === before.hasRecovery &&
+      recoveryProblem === before.recoveryProblem;
+    if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
 }
 
 function ignoreConflict(error: unknown): void {
   if (getReason(error) !== 'VERSION_CONFLICT') throw error;
+}
+
+/** A full vault must not keep a device from using its keys. */
+function ignorePermanent(error: unknown): undefined {
+  if (!isPermanentError(error)) throw error;
 }
 
 function parseDeviceId({ name }: VaultEntry): string {

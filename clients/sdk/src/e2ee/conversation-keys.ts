@@ -26,6 +26,11 @@ export interface CommitSecret {
   readonly secret: Bytes;
 }
 
+interface ConversationKeysOptions extends ChainOptions {
+  /** Resolves once this device has the account's keys. */
+  waitForKeys(): Promise<void>;
+}
+
 interface ClaimResponse {
   readonly packages?: readonly { readonly userId: UserId; readonly package: string }[];
 }
@@ -71,11 +76,11 @@ const RACES: ReadonlySet<Reason> = new Set<Reason>([
 
 export class ConversationKeys {
   readonly chain: CommitChain;
-  readonly #options: ChainOptions;
+  readonly #options: ConversationKeysOptions;
   /** Key packages claimed for the commit currently being attempted. */
   readonly #claimed = new Map<UserId, Bytes>();
 
-  constructor(options: ChainOptions) {
+  constructor(options: ConversationKeysOptions) {
     this.#options = options;
     this.chain = new CommitChain(options);
   }
@@ -216,10 +221,13 @@ export class ConversationKeys {
     const peer = client.peerOf(id);
     if (client.isOffered() !== true || client.isOptional() || peer === undefined) return false;
     await account.ensureChecked();
-    if (account.account === undefined) return false;
     const both = [...new Set([client.me(), peer])];
     const published = await account.fetchPublished(both);
-    return both.every((user) => published.get(user)?.ready === true);
+    if (!both.every((user) => published.get(user)?.ready === true)) return false;
+    // An unlinked device holds the message instead of starting the conversation in plaintext.
+    await account.beginUse();
+    if (account.account === undefined) await this.#options.waitForKeys();
+    return true;
   }
 
   async #commit(known: ConversationResource | undefined): Promise<CommitSecret> {

@@ -23,6 +23,8 @@ export interface Handover extends Secrets {
   readonly revoked?: readonly string[];
   /** The IDs of encrypted conversations. */
   readonly encrypted?: readonly string[];
+  /** The IDs of former recovery keys. */
+  readonly retiredRecovery?: readonly string[];
 }
 
 export interface DeviceKey {

@@ -38,6 +38,11 @@ export interface EncryptionState {
   readonly phase: EncryptionPhase;
   /** True if a recovery key exists and is still valid. */
   readonly hasRecovery: boolean;
+  /**
+   * `invalidated`: the account's recovery key has stopped working. Tell the user until they create a new one. `legacy`:
+   * the key works, but an SDK of version 0.5.0 or earlier created it, so the next key rotation invalidates it.
+   */
+  readonly recoveryProblem?: 'invalidated' | 'legacy' | undefined;
 }
 
 /** The safety number for verifying another user's keys. */
@@ -102,7 +107,8 @@ export interface EndToEnd extends E2eePort {
   beginAnew(): Promise<void>;
   /**
    * Rotates the account's keys after devices are removed, so that those devices cannot read new messages. Pass their
-   * IDs to exclude them even if the server still lists them. The previous recovery key stops working.
+   * IDs to exclude them even if the server still lists them. The recovery key keeps working, unless
+   * it was created or entered on a removed device. `state` then reports `recoveryProblem`.
    */
   changeKeys(removed?: readonly DeviceId[]): Promise<void>;
   /** The IDs of all devices that hold the account's keys, including devices that are signed out. */

@@ -63,7 +63,19 @@ describe('end-to-end encryption', () => {
       assert.deepEqual(await readTexts(device), ['Hello', 'Hi', 'written before']);
   });
 
-  it('restores everything with the recovery code until the keys are rotated', async () => {
+  it('encrypts a new conversation although both users have an unlinked device, and holds what that device sends', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    await fixture.startDevice(BO, 'b2');
+    const browser = await fixture.startDevice(ANA, 'a2');
+    const waiting = browser.write(DM, 'Hello');
+    await ana.e2ee.approve((await browser.e2ee.link()).code);
+    await waiting;
+    assert.deepEqual(fixture.getKinds(), ['commit', 'app']);
+  });
+
+  it('restores everything with the recovery code, until a device that knows it is removed', async () => {
     const fixture = new E2eeFixture();
     const [ana] = [
       await fixture.startReadyDevice(ANA, 'a1'),
@@ -76,7 +88,7 @@ describe('end-to-end encryption', () => {
     await assert.rejects(phone.e2ee.recover('0000'), { reason: 'BAD_FIELD' });
     await phone.e2ee.recover(code);
     assert.deepEqual(await readTexts(phone), ['Hello']);
-    await phone.e2ee.changeKeys();
+    await phone.e2ee.changeKeys(['a1']);
     assert.equal(phone.e2ee.state.get().hasRecovery, false);
     const late = await fixture.startDevice(ANA, 'a3');
     await assert.rejects(late.e2ee.recover(code), { reason: 'BAD_FIELD' });

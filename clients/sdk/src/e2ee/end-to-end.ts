@@ -54,7 +54,7 @@ export interface EndToEndOptions {
   /** The number of key packages to keep on the server so that other users can add this account to groups. Defaults to 100. */
   readonly packagesMax?: number;
   /**
-   * If encryption is optional, an account's devices need no linking until its keys are first used: a new device replaces
+   * An account's devices need no linking until its keys are first used: a new device replaces
    * the keys, which locks the previous one. Both devices need this option.
    */
   readonly replaceUnusedKeys?: boolean;
@@ -275,7 +275,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   get #replacesUnusedKeys(): boolean {
-    return this.#options.replaceUnusedKeys === true && this.#getClient().isOptional();
+    return this.#options.replaceUnusedKeys === true && this.#getClient().isOffered() === true;
   }
 
   #isKnownPlain(id: ConversationId): boolean {
@@ -496,6 +496,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       shelf: store,
       onMembers: (keys, sequence, timeMs) =>
         this.#runDetached(() => known.observe(keys, { id, sequence }, timeMs)),
+      waitForKeys: () => this.unlockIfUnused().then(() => this.#waitForKeys(account)),
       renew: () =>
         this.#runDetached(() => this.#getKeys(id, this.#opened as CryptoContext).renew()),
     });

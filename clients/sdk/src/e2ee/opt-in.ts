@@ -63,7 +63,7 @@ export async function areKeysAbandoned(
   { phase, hasRecovery }: EncryptionState,
   encrypted: Pick<EncryptedSet, 'recent' | 'share'>,
 ): Promise<boolean> {
-  if (phase !== 'locked' || hasRecovery || !client.isOptional()) return false;
+  if (phase !== 'locked' || hasRecovery) return false;
   const { sessions = [] } = await client
     .call<{ readonly sessions?: readonly Session[] }>('Auth.ListSessions', {})
     .catch((error: unknown) => {

@@ -71,27 +71,31 @@ const LEFT =
   'select count(*) as packages from key_packages where user_id = $1 and package is not null';
 
 /**
- * Ended sessions are ignored when checking devices. A bot is never considered ready for encryption, so its direct
+ * Ended sessions are ignored when checking devices. A device without keys is no obstacle if it has a `capable/` entry
+ * and can still get the keys. Other clients cannot encrypt, or would send plaintext without a warning.
+ * A bot is never considered ready for encryption, so its direct
  * conversations stay unencrypted, which keeps its buttons, hidden commands and other tokens working.
  */
 const FIND: Statement = {
   name: 'account_keys_find',
-  text: `select k.user_id, k.account_key, k.since_at,
-      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot')
-      and not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
+  text: `select k.user_id, k.account_key, k.since_at, is_person and is_lost as is_stranded,
+      is_person and not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
         where s.user_id = k.user_id and s.revoked_at is null
           and s.refresh_expires_at > $3 and s.expires_at > $3
           and greatest(s.last_seen_at, d.last_seen_at) > $4
-          and not exists (select 1 from keyed_devices m where m.device_id = d.device_id)) as is_ready,
-      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot')
-      and not exists (select 1 from sessions s join keyed_devices m on m.device_id = s.device_id
+          and not exists (select 1 from keyed_devices m where m.device_id = d.device_id)
+          and (is_lost or not exists (select 1 from vault_entries v where v.device_id = d.device_id
+            and v.name like 'capable/%' and v.sealed <> ''))) as is_ready,
+      case when k.user_id = $2 then (select count(*) from key_packages p
+        where p.user_id = k.user_id and p.package is not null) else 0 end as packages
+    from account_keys k cross join lateral (select
+      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot') as is_person,
+      not exists (select 1 from sessions s join keyed_devices m on m.device_id = s.device_id
         where s.user_id = k.user_id and s.revoked_at is null
           and s.refresh_expires_at > $3 and s.expires_at > $3)
       and not exists (select 1 from vault_entries v
-        where v.user_id = k.user_id and v.name = 'recovery' and v.sealed <> '') as is_stranded,
-      case when k.user_id = $2 then (select count(*) from key_packages p
-        where p.user_id = k.user_id and p.package is not null) else 0 end as packages
-    from account_keys k where k.user_id = any($1::uuid[])`,
+        where v.user_id = k.user_id and v.name = 'recovery' and v.sealed <> '') as is_lost) facts
+    where k.user_id = any($1::uuid[])`,
   isRead: true,
 };
 /** Concurrent claims skip each other's packages instead of blocking. They wait for a change of the account key. */

@@ -140,7 +140,8 @@ export type AccountKeys = Message<"parley.client.v1.AccountKeys"> & {
   accountKey: Uint8Array;
 
   /**
-   * True if every device that has used the account in the last 30 days can read encrypted conversations. Always
+   * True if every device that has used the account in the last 30 days can read encrypted conversations. Unless
+   * the account is `stranded`, a device also counts if it has written the vault entry `capable/<deviceId>`. Always
    * false for bots.
    *
    * @generated from field: bool ready = 3;
@@ -242,8 +243,9 @@ export const ClaimedPackageSchema: GenMessage<ClaimedPackage> = /*@__PURE__*/
  */
 export type VaultEntry = Message<"parley.client.v1.VaultEntry"> & {
   /**
-   * At most 100 characters from a-z, A-Z, 0-9 and `._/-`. If the name starts with `device/` or `keys/`, the prefix must
-   * be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
+   * At most 100 characters from a-z, A-Z, 0-9 and `._/-`. If the name starts with `device/`, `keys/` or `capable/`,
+   * the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that
+   * device is removed.
    *
    * @generated from field: string name = 1;
    */
@@ -408,7 +410,7 @@ export const KeysService: GenService<{
   /**
    * Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. `ready` is true
    * if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days
-   * can read encrypted messages.
+   * can read encrypted messages or can be linked.
    *
    * ```http
    * GET /v1/keys?userIds=usr_bob&userIds=usr_cyd
