@@ -24,6 +24,7 @@ import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { Attachments } from '../media/attachments.tsx';
 import { LinkPreview } from '../media/link-preview.tsx';
 import { isOnlyEmoji } from '../text/emoji.ts';
+import { getTextDirection } from '../i18n/direction.ts';
 import { strings } from '../i18n/strings.ts';
 import { ThreadLink } from '../threads/thread-link.tsx';
 import { MessageSlot } from '../user-data/slots.tsx';
@@ -228,7 +229,7 @@ function MessageContent({ row, state, isActive, children }: ContentProps): React
   const linked = useLinkedQuote(mayLinkMessage === true);
   const isTextFirst = useLayout() === 'workspace';
   const flow = (
-    <div className="flow" dir="auto">
+    <div className="flow" dir={getTextDirection(text?.body)}>
       <MessageBody row={row} isActive={isActive} />
       {children}
     </div>
