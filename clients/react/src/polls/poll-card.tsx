@@ -56,7 +56,9 @@ export function PollCard({ row, poll, isActive }: PollCardProps): ReactNode {
       aria-label={poll.question}
       data-multiple={poll.multiple === true}
     >
-      <b>{poll.question}</b>
+      <b>
+        <bdi>{poll.question}</bdi>
+      </b>
       <small>{poll.multiple === true ? text.selectMany : text.selectOne}</small>
       {voters.map((users, index) => (
         <div key={index}>
@@ -74,7 +76,10 @@ export function PollCard({ row, poll, isActive }: PollCardProps): ReactNode {
             <span className="poll-check">
               <Icon name="check" size={14} />
             </span>
-            <span>{poll.options[index]}</span> <b>{reactors && users.length}</b>
+            <span>
+              <bdi>{poll.options[index]}</bdi>
+            </span>{' '}
+            <b>{reactors && users.length}</b>
             <span className="poll-bar">
               <i style={{ width: `${reactors && total ? (100 * users.length) / total : 0}%` }} />
             </span>
