@@ -36,7 +36,11 @@ describe('names', () => {
       '(ops) Crew 48',
       '',
     ];
-    assert.deepEqual(initials.map(getInitials), ['JW', 'BO', 'N', 'ZÇ', '田花', 'BL', 'O4', '']);
+    assert.deepEqual(initials.map(getInitials), ['JW', 'BO', 'N', 'ZÇ', '田中', 'BL', 'O4', '']);
+  });
+
+  it('use one Arabic letter on a flag', () => {
+    assert.deepEqual(['ليلى حداد', 'أَحْمَد', 'فريق (UX)'].map(getInitials), ['ل', 'أ', 'ف']);
   });
 
   it('are shortened to the first name, skipping titles, when space is tight', () => {

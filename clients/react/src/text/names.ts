@@ -51,8 +51,11 @@ export function getInitials(name: string): string {
   const words = spaced.length > 1 ? spaced : name.split(/[-–_.]+/u);
   const seen = words.map((word) => word.replace(/^[^\p{L}\p{N}]+/u, ''));
   const [first = '', ...rest] = seen.filter((word) => word !== '');
+  // Two Arabic letters would join and read as a word.
+  if (/^\p{sc=Arabic}/u.test(first)) return first.charAt(0);
   const letters = splitGraphemes(first);
-  const isShort = rest.length === 0 && letters.length === 2;
+  // A Japanese family name is kept whole, because its first character and the given name's would spell another name.
+  const isShort = letters.length === 2 && (rest.length === 0 || /^\p{sc=Han}+$/u.test(first));
   const both = isShort ? first : (letters[0] ?? '') + (splitGraphemes(rest.at(-1) ?? '')[0] ?? '');
   return both.toLocaleUpperCase();
 }
