@@ -6,7 +6,7 @@ import { strings } from '../i18n/strings.ts';
 import { canonicalEmoji } from '../text/emoji-forms.ts';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
-import { loadStandardEmoji, matchEmoji, type StandardEmoji } from './picker-data.ts';
+import { loadStandardEmoji, searchEmoji, type StandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { useHost } from '../ui/host.ts';
 import { getFlip } from '../i18n/direction.ts';
@@ -103,12 +103,12 @@ function usePickerItems(query: string, group: number): { items: NamedEmoji[]; em
   );
   const custom = useCustomEmoji();
   const names = custom.emoji?.map(({ name }) => name).toSorted() ?? [];
-  const select = (isMatch: (emoji: StandardEmoji) => boolean): NamedEmoji[] =>
-    (standard ?? [])
-      .filter(isMatch)
-      .map(({ emoji, label }) => ({ name: label, text: canonicalEmoji(emoji) }));
+  const toItem = ({ emoji, label }: StandardEmoji): NamedEmoji => ({
+    name: label,
+    text: canonicalEmoji(emoji),
+  });
   if (query !== '') {
-    const labeled = select(matchEmoji(query));
+    const labeled = searchEmoji(standard ?? [], query).map(toItem);
     const unique = new Map(
       [...searchNames(query, names), ...labeled].map((each) => [each.text, each]),
     );
@@ -116,7 +116,7 @@ function usePickerItems(query: string, group: number): { items: NamedEmoji[]; em
   }
   if (group !== CUSTOM_GROUP)
     return {
-      items: select((each) => each.group === group),
+      items: (standard ?? []).filter((each) => each.group === group).map(toItem),
       emptyText: standard ? strings.emojiNotLoaded : strings.loading,
     };
   const pendingText = custom.hasFailed ? strings.emojiNotLoaded : strings.loading;

@@ -35,6 +35,14 @@ export async function loadStandardEmoji(serverUrl = ''): Promise<readonly Standa
   return cached;
 }
 
+/** Returns the matches, starting with the shortest names that contain the query, so that Enter picks the closest emoji. */
+export function searchEmoji(all: readonly StandardEmoji[], query: string): StandardEmoji[] {
+  const folded = foldForSearch(query);
+  const rank = ({ label }: StandardEmoji): number =>
+    foldForSearch(label).includes(folded) ? label.length : Number.MAX_SAFE_INTEGER;
+  return all.filter(matchEmoji(query)).sort((a, b) => rank(a) - rank(b));
+}
+
 /** Also matches inside a word, because compounds and the Arabic article attach to it. */
 export function matchEmoji(query: string): (emoji: StandardEmoji) => boolean {
   const folded = foldForSearch(query);
