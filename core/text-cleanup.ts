@@ -63,12 +63,15 @@ export function isBlank(text: string): boolean {
 
 /**
  * Returns the last grapheme cluster boundary at or before `offset`. If the first cluster extends beyond `offset`,
- * returns the last code point boundary instead.
+ * or if the engine has no `Intl.Segmenter`, as in Hermes, returns the last code point boundary instead.
  */
 export function findGraphemeStart(text: string, offset: number): number {
   if (offset >= text.length) return text.length;
   // A boundary depends on the text before it and on one code point after it.
-  const start = new Intl.Segmenter().segment(text.slice(0, offset + 2)).containing(offset)?.index;
+  const start =
+    'Segmenter' in Intl
+      ? new Intl.Segmenter().segment(text.slice(0, offset + 2)).containing(offset)?.index
+      : undefined;
   if (start !== undefined && start > 0) return start;
   return (text.codePointAt(offset - 1) ?? 0) > 0xff_ff ? offset - 1 : offset;
 }

@@ -5,13 +5,19 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { FileSystemModule } from '../src/react-native/native-modules.ts';
 
 type Location = string | { readonly uri: string };
 type CreateOptions = { intermediates?: boolean; idempotent?: boolean; overwrite?: boolean };
 
-/** `disk.freeBytes` limits writes, so that a test can fill the disk. `root` gets the folders `Documents` and `Caches`. */
-export function createFileSystem(root: string) {
-  const disk = { freeBytes: 2 ** 40 };
+export interface NodeFileSystem extends FileSystemModule {
+  /** `freeBytes` limits writes, so that a test can fill the disk. Reads wait for `gate`. */
+  readonly disk: { freeBytes: number; gate?: Promise<void> };
+}
+
+/** `root` gets the folders `Documents` and `Caches`. */
+export function createFileSystem(root: string): NodeFileSystem {
+  const disk: NodeFileSystem['disk'] = { freeBytes: 2 ** 40 };
 
   function reserve(bytes: number): void {
     if (bytes > disk.freeBytes) throw new Error('write failed: ENOSPC (No space left on device)');
@@ -35,6 +41,8 @@ export function createFileSystem(root: string) {
     }
 
     delete(): void {
+      const files = fs.statSync(this.path).isFile() ? [''] : fs.readdirSync(this.path);
+      for (const name of files) disk.freeBytes += fs.statSync(join(this.path, name)).size;
       fs.rmSync(this.path, { recursive: true });
     }
   }
@@ -81,6 +89,7 @@ export function createFileSystem(root: string) {
       return {
         offset: 0,
         async readBytes(length: number): Promise<Uint8Array<ArrayBuffer>> {
+          await disk.gate;
           const bytes = new Uint8Array(length);
           const count = fs.readSync(descriptor, bytes, 0, length, this.offset);
           this.offset += count;

@@ -1,6 +1,6 @@
 /**
- * Local storage for encryption state. If the platform has IndexedDB, the data is encrypted with a non-extractable key
- * stored in a separate database. Otherwise it is stored unencrypted.
+ * Local storage for encryption state. The data is encrypted with the client's wrapping key if it has one, and otherwise
+ * with a non-extractable key in a separate IndexedDB database. Without either, it is stored unencrypted.
  */
 import { openDB } from 'idb';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
@@ -18,11 +18,16 @@ interface EncryptedValue {
   readonly sealed: string;
 }
 
+interface StorageClient extends Pick<E2eeClient, 'me' | 'read' | 'write'> {
+  /** Returns an AES-GCM key that the platform stores apart from the data. */
+  loadWrappingKey?(): Promise<CryptoKey>;
+}
+
 export class DeviceStore {
-  readonly #client: Pick<E2eeClient, 'me' | 'read' | 'write'>;
+  readonly #client: StorageClient;
   #key: Promise<CryptoKey | undefined> | undefined;
 
-  constructor(client: Pick<E2eeClient, 'me' | 'read' | 'write'>) {
+  constructor(client: StorageClient) {
     this.#client = client;
   }
 
@@ -77,7 +82,7 @@ export class DeviceStore {
   }
 
   #getKey(): Promise<CryptoKey | undefined> {
-    this.#key ??= loadKey(`parley-e2ee-${this.#client.me()}`);
+    this.#key ??= this.#client.loadWrappingKey?.() ?? loadKey(`parley-e2ee-${this.#client.me()}`);
     return this.#key;
   }
 }

@@ -1,11 +1,9 @@
 /** AES-GCM for files, messages and data shared between devices. */
+import { type Cipher, nativeCrypto } from './native-crypto.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-export interface Cipher {
-  seal(open: Bytes, nonce: Bytes, bound: Bytes): Promise<Bytes>;
-  open(sealed: Bytes, nonce: Bytes, bound: Bytes): Promise<Bytes>;
-}
+export type { Cipher };
 
 /**
  * Uses the platform's implementation. It is not available on pages served without TLS, so those fall back to a much
@@ -14,6 +12,7 @@ export interface Cipher {
 export async function createCipher(raw: Bytes): Promise<Cipher> {
   const subtle = (crypto as Partial<Crypto>).subtle;
   if (subtle === undefined) {
+    if (nativeCrypto.createCipher !== undefined) return nativeCrypto.createCipher(raw);
     const { gcm } = await import('@noble/ciphers/aes.js');
     return {
       seal: async (open, nonce, bound) => Uint8Array.from(gcm(raw, nonce, bound).encrypt(open)),

@@ -1,5 +1,6 @@
 /** The protocol's JSON encoding of bytes, and hashing. */
 import { sha256 } from '@noble/hashes/sha2.js';
+import { nativeCrypto } from './native-crypto.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -19,7 +20,7 @@ export function fromBase64(text: string): Bytes {
 /** `crypto.subtle` is not available on pages served without TLS. */
 export async function hashBytes(bytes: Bytes): Promise<Bytes> {
   const subtle = (crypto as Partial<Crypto>).subtle;
-  if (subtle === undefined) return Uint8Array.from(sha256(bytes));
+  if (subtle === undefined) return nativeCrypto.sha256?.(bytes) ?? Uint8Array.from(sha256(bytes));
   return new Uint8Array(await subtle.digest('SHA-256', bytes));
 }
 

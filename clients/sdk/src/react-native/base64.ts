@@ -11,6 +11,10 @@ export async function encodeBlob(blob: Blob): Promise<string> {
   return btoa(chunks.join(''));
 }
 
+export async function toDataUri(blob: Blob): Promise<string> {
+  return `data:${blob.type};base64,${await encodeBlob(blob)}`;
+}
+
 export function decodeBlob({ base64, type }: { base64: string; type: string }): Blob {
   const text = atob(base64);
   const bytes = new Uint8Array(text.length);

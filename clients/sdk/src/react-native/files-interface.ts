@@ -17,8 +17,8 @@ export interface NativeFiles {
   attach(file: LocalFile): Promise<OutgoingFile>;
   /** Downloads and decrypts an attachment, and returns the URI of the cached file. Do not store the URI. */
   open(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<string>;
-  /** Like `open`, for a photo's thumbnail, or for the photo itself if it has no thumbnail. */
-  thumbnail(attachment: Attachment, place: FilePlace): Promise<string>;
+  /** Like `open`, for a photo's thumbnail, or for a photo of at most 5 MiB that has no thumbnail. */
+  thumbnail(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<string>;
   /** Returns the URIs of a pending message's files. They are valid until the message is sent or canceled. */
   waiting(key: string): Promise<readonly string[]>;
 }

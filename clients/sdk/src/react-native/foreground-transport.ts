@@ -1,43 +1,63 @@
 /**
- * Keeps a transport disconnected while the app is in the background. Android leaves the socket open, and the server
- * sends no push notifications to a connected device.
+ * Keeps a transport disconnected while the app is in the background, unless it is still sending. Android leaves the
+ * socket open, and the server sends no push notification for a message that the device has confirmed.
  */
 import type { Transport } from '../connection/transport.ts';
+import type { ClientFrame } from '../protocol/contract.ts';
 import type { Store } from '../store.ts';
+import type { BackgroundSending } from './background-sending.ts';
 
 export type Foreground = Store<boolean>;
 
 const REASON = 'the app is in the background';
 
-export function limitToForeground(transport: Transport, foreground: Foreground): Transport {
+export function limitToForeground(
+  transport: Transport,
+  foreground: Foreground,
+  sending: Pick<BackgroundSending, 'mayConnect' | 'update'>,
+): Transport {
+  const { mayConnect } = sending;
   return {
     ...transport,
     open(url, events) {
       let isClosed = false;
+      /** Sent if the user returns. Otherwise, the next connection repeats the receipts and the focus. */
+      const withheld: ClientFrame[] = [];
       const finish = (): void => {
         isClosed = true;
-        unsubscribe();
+        for (const unsubscribe of subscriptions) unsubscribe();
       };
       const closed = (code: number, reason: string): void => {
         if (isClosed) return;
         finish();
         events.closed(code, reason);
       };
-      const unsubscribe = foreground.subscribe(() => {
-        if (foreground.get()) return;
-        connection?.close(1000, REASON);
-        closed(1006, REASON);
-      });
-      const connection = foreground.get()
+      const subscriptions = [
+        mayConnect.subscribe(() => {
+          if (mayConnect.get()) return;
+          connection?.close(1000, REASON);
+          closed(1006, REASON);
+        }),
+        foreground.subscribe(() => {
+          if (foreground.get() && withheld.length > 0) connection?.send(withheld.splice(0));
+        }),
+      ];
+      const connection = mayConnect.get()
         ? transport.open(url, {
             opened: () => events.opened(),
-            frames: (frames) => events.frames(frames),
+            frames(frames) {
+              events.frames(frames);
+              queueMicrotask(() => sending.update());
+            },
             closed,
           })
         : undefined;
       if (connection === undefined) queueMicrotask(() => closed(1006, REASON));
       return {
-        send: (frames) => connection?.send(frames),
+        send(frames) {
+          const allowed = foreground.get() ? frames : withhold(frames, withheld);
+          if (allowed.length > 0) connection?.send(allowed);
+        },
         close(code, reason) {
           finish();
           connection?.close(code, reason);
@@ -45,4 +65,19 @@ export function limitToForeground(transport: Transport, foreground: Foreground):
       };
     },
   };
+}
+
+/** Returns the frames that do not claim that the user is at the device. Read receipts are from before the user left. */
+function withhold(frames: readonly ClientFrame[], withheld: ClientFrame[]): ClientFrame[] {
+  return frames.flatMap((frame): ClientFrame[] => {
+    if (frame.typing !== undefined) return [];
+    if (frame.focus !== undefined) {
+      withheld.push(frame);
+      return [];
+    }
+    const { delivered, read } = frame.receipt ?? {};
+    if (delivered === undefined) return [frame];
+    withheld.push({ receipt: { delivered } });
+    return read === undefined ? [] : [{ receipt: { read } }];
+  });
 }

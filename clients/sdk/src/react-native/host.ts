@@ -14,7 +14,12 @@ export function createForeground({ AppState }: NativeModules): Foreground {
   };
 }
 
-export function createHost(modules: NativeModules, base: HostPort = platformHost()): HostPort {
+/** `mayConnect` can also become true in the background. */
+export function createHost(
+  modules: NativeModules,
+  base: HostPort = platformHost(),
+  mayConnect?: Foreground,
+): HostPort {
   const foreground = createForeground(modules);
   return {
     nowMs: () => base.nowMs(),
@@ -37,8 +42,12 @@ export function createHost(modules: NativeModules, base: HostPort = platformHost
       const unsubscribe = foreground.subscribe(() => {
         if (foreground.get()) signal('wake');
       });
+      const unwatch = mayConnect?.subscribe(() => {
+        if (mayConnect.get() && !foreground.get()) signal('wake');
+      });
       return () => {
         network.remove();
+        unwatch?.();
         unsubscribe();
       };
     },

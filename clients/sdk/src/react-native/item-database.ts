@@ -1,15 +1,13 @@
-/** Stores the account's settings, and files that are waiting to be uploaded. */
+/** Stores the account's settings and the indexes of its files. With `files: true`, it also stores unsent files, as base64. */
 import type { FileShelf, StoredFile } from '../media/file-store.ts';
 import type { SqliteConnection } from '../storage/sqlite.ts';
 import { decodeBlob, encodeBlob } from './base64.ts';
+import { decodeFiles, encodeFiles } from './file-records.ts';
 
 /** `owner` identifies the server and user that the stored data belongs to, and is empty after a sign-out. */
 type Setting = 'server' | 'owner' | `owner/${number}` | 'slot' | 'session';
-type FileRecord = Omit<StoredFile, 'blob' | 'key'> & {
-  base64: string;
-  type: string;
-  key?: number[];
-};
+type Index = 'waiting' | 'cached';
+type ItemKey = Setting | `${Index | 'files'}/${string}`;
 
 const SCHEMA =
   'pragma secure_delete = on; create table if not exists items (key text primary key, value text not null)';
@@ -24,44 +22,54 @@ export class ItemDatabase implements FileShelf {
   }
 
   readSetting(name: Setting): Promise<string | undefined> {
-    return this.#read(name);
+    return this.read(name);
   }
 
   writeSetting(name: Setting, value: string): Promise<void> {
-    return this.#write(name, async () => value);
+    return this.write(name, value);
   }
 
   put(messageKey: string, files: readonly StoredFile[]): Promise<void> {
-    const toRecord = async ({ blob, key, ...file }: StoredFile): Promise<FileRecord> => ({
-      ...file,
-      base64: await encodeBlob(blob),
-      type: blob.type,
-      ...(key && { key: [...key] }),
-    });
-    return this.#write(`files/${messageKey}`, async () =>
-      JSON.stringify(await Promise.all(files.map(toRecord))),
+    return this.#write(`files/${messageKey}`, () =>
+      encodeFiles(files, async (blob) => ({ base64: await encodeBlob(blob), type: blob.type })),
     );
   }
 
-  async get(messageKey: string): Promise<readonly StoredFile[] | undefined> {
-    const text = await this.#read(`files/${messageKey}`);
-    if (text === undefined) return undefined;
-    return (JSON.parse(text) as FileRecord[]).map(({ base64, type, key, ...file }) => ({
-      ...file,
-      blob: decodeBlob({ base64, type }),
-      ...(key && { key: Uint8Array.from(key) }),
-    }));
+  async get(
+    messageKey: string,
+    decode: (record: { base64: string; type: string }) => object = decodeBlob,
+  ): Promise<readonly StoredFile[] | undefined> {
+    const text = await this.read(`files/${messageKey}`);
+    return text === undefined ? undefined : decodeFiles(text, decode);
   }
 
-  async remove(messageKey: string): Promise<void> {
-    await this.#enqueue(() =>
-      this.#query('delete from items where key = ?', `files/${messageKey}`),
-    );
+  remove(messageKey: string): Promise<void> {
+    return this.delete(`files/${messageKey}`);
   }
 
   /** Removes all files. The settings stay, for the next sign-in. */
-  async clear(): Promise<void> {
-    await this.#enqueue(() => this.#query("delete from items where key glob 'files/*'"));
+  clear(): Promise<void> {
+    return this.deleteAll('files');
+  }
+
+  async read(key: ItemKey): Promise<string | undefined> {
+    return (await this.#select('select value from items where key = ?', key))[0];
+  }
+
+  readAll(index: Index): Promise<string[]> {
+    return this.#select('select value from items where key glob ?', `${index}/*`);
+  }
+
+  write(key: ItemKey, value: string): Promise<void> {
+    return this.#write(key, async () => value);
+  }
+
+  async delete(key: ItemKey): Promise<void> {
+    await this.#enqueue(() => this.#query('delete from items where key = ?', key));
+  }
+
+  async deleteAll(index: Index | 'files'): Promise<void> {
+    await this.#enqueue(() => this.#query('delete from items where key glob ?', `${index}/*`));
   }
 
   close(): Promise<void> {
@@ -70,11 +78,9 @@ export class ItemDatabase implements FileShelf {
     });
   }
 
-  async #read(key: string): Promise<string | undefined> {
-    const [row] = await this.#enqueue(() =>
-      this.#query('select value from items where key = ?', key),
-    );
-    return (row as { value: string } | undefined)?.value;
+  async #select(sql: string, parameter: string): Promise<string[]> {
+    const rows = await this.#enqueue(() => this.#query(sql, parameter));
+    return (rows as { value: string }[]).map(({ value }) => value);
   }
 
   async #write(key: string, encode: () => Promise<string>): Promise<void> {

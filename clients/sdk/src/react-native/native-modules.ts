@@ -32,7 +32,56 @@ export interface NativeModules {
     setItemAsync(key: string, value: string, options: KeychainOptions): Promise<void>;
     deleteItemAsync(key: string, options: KeychainOptions): Promise<void>;
   };
-  readonly SQLite: { openDatabaseAsync(name: string): Promise<SqliteConnection> };
+  readonly SQLite: {
+    openDatabaseAsync(name: string): Promise<SqliteConnection & { readonly databasePath?: string }>;
+  };
+  /** The local Expo module in `clients/mobile/modules`. On iOS, `e2ee` requires it. */
+  readonly ParleyDevice?: ParleyDeviceModule | null | undefined;
+}
+
+export interface ParleyDeviceModule {
+  /** Keeps JavaScript and its timers running in the background, for about 30 s. Replaces a running task. */
+  beginBackgroundTask(): void;
+  endBackgroundTask(): void;
+  /** Takes the path or URI of an existing file or folder. */
+  excludeFromBackup(path: string): void;
+}
+
+interface NativeFile {
+  readonly uri: string;
+  readonly exists: boolean;
+  readonly size: number | null;
+  create(options: { overwrite: boolean }): void;
+  copy(destination: { readonly uri: string }): Promise<void> | void;
+  /** Reads and writes are synchronous before Expo SDK 58. */
+  open(mode: string): {
+    offset: number | null;
+    readBytes(length: number): Promise<Uint8Array<ArrayBuffer>> | Uint8Array<ArrayBuffer>;
+    writeBytes(bytes: Uint8Array): Promise<void> | void;
+    close(): void;
+  };
+}
+
+interface NativeDirectory {
+  readonly uri: string;
+  readonly exists: boolean;
+  create(options: { intermediates: boolean; idempotent: boolean }): void;
+  list(): { readonly name: string; delete(): void }[];
+  delete(): void;
+}
+
+export interface FileSystemModule {
+  readonly File: new (uri: string, ...names: string[]) => NativeFile;
+  readonly Directory: new (uri: string, ...names: string[]) => NativeDirectory;
+  readonly Paths: {
+    readonly document: { readonly uri: string };
+    readonly cache: { readonly uri: string };
+    readonly availableDiskSpace: number | null;
+  };
+}
+
+export interface TaskManagerModule {
+  defineTask(name: string, run: (body: { data: unknown }) => Promise<unknown>): void;
 }
 
 export interface NotificationRequest {
@@ -67,6 +116,8 @@ export interface NotificationsModule {
     content: { title: string; body: string };
     trigger: { channelId: string } | null;
   }): Promise<unknown>;
+  cancelScheduledNotificationAsync?(identifier: string): Promise<void>;
+  registerTaskAsync?(taskName: string): Promise<unknown>;
   dismissNotificationAsync(identifier: string): Promise<void>;
   dismissAllNotificationsAsync(): Promise<void>;
   setBadgeCountAsync(count: number): Promise<unknown>;
@@ -81,21 +132,30 @@ const PACKAGES = {
   SecureStore: ['expo-secure-store', 'getItemAsync'],
   SQLite: ['expo-sqlite', 'openDatabaseAsync'],
   Notifications: ['expo-notifications', 'getLastNotificationResponse'],
+  FileSystem: ['expo-file-system', 'Paths'],
+  TaskManager: ['expo-task-manager', 'defineTask'],
 } as const;
+
+/** The functions that take the optional modules. */
+const RECEIVERS: Partial<Record<keyof typeof PACKAGES, string>> = {
+  Notifications: 'expoPush',
+  FileSystem: 'expoFiles',
+  TaskManager: 'expoPush',
+};
 
 export function assertModules(modules: NativeModules | undefined): void {
   for (const name of Object.keys(PACKAGES) as (keyof typeof PACKAGES)[])
-    if (name !== 'Notifications') assertModule(name, modules?.[name]);
+    if (!(name in RECEIVERS)) assertModule(name, modules?.[name as keyof NativeModules]);
 }
 
-export function assertModule(name: keyof NativeModules | 'Notifications', value: unknown): void {
+export function assertModule(name: keyof typeof PACKAGES, value: unknown): void {
   const [source, member] = PACKAGES[name];
   if ((value as Record<string, unknown> | undefined)?.[member] !== undefined) return;
   const fix =
     source === 'react-native'
       ? `pass \`import { ${name} } from "${source}"\``
       : `run \`npx expo install ${source}\`, rebuild the app, and pass \`import * as ${name} from "${source}"\``;
-  const place = name === 'Notifications' ? 'to expoPush' : 'in `modules`';
+  const place = name in RECEIVERS ? `to ${RECEIVERS[name]}` : 'in `modules`';
   const message = `the native module ${name} is missing or has no ${member}: ${fix} ${place}`;
   throw new ClientError('FEATURE_DISABLED', message);
 }

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import type { Client } from '../client-interface.ts';
 import { parseTarget } from './message-target.ts';
-import type { NotificationsModule } from './native-modules.ts';
-import { NativePush } from './native-push.ts';
+import type { NotificationsModule, TaskManagerModule } from './native-modules.ts';
+import { expoPush, NativePush } from './native-push.ts';
 
 const conversationId = 'cnv_00000000000000000000000001';
 const REQUESTS = {
@@ -51,6 +52,8 @@ function createFixture(provider: 'apns' | 'fcm') {
     ],
     scheduleNotificationAsync: async ({ identifier }: { identifier: string }) =>
       calls.push({ shown: identifier }),
+    cancelScheduledNotificationAsync: async (id: string) => calls.push({ canceled: id }),
+    registerTaskAsync: async (name: string) => calls.push({ task: name }),
     dismissNotificationAsync: async (id: string) => calls.push(id),
   } as unknown as NotificationsModule;
   const registerDevice = async (target: unknown): Promise<void> => {
@@ -59,6 +62,7 @@ function createFixture(provider: 'apns' | 'fcm') {
   };
   return {
     push: new NativePush({ expo, provider, server: { registerDevice } }),
+    registerDevice,
     expo,
     response,
     state,
@@ -69,6 +73,34 @@ function createFixture(provider: 'apns' | 'fcm') {
 
 for (const provider of ['apns', 'fcm'] as const)
   describe(`mobile push with ${provider}`, () => {
+    it('removes a notification for a retraction that wakes the app, unless the notification is newer', async () => {
+      const { expo, calls } = createFixture(provider);
+      const tasks = new Map<string, Parameters<TaskManagerModule['defineTask']>[1]>();
+      expoPush(expo, { TaskManager: { defineTask: (name, run) => void tasks.set(name, run) } });
+      const [{ task = '' } = {}] = calls.splice(0) as { task?: string }[];
+      const wake = (kind: string, number: number): unknown => {
+        const sequence = provider === 'fcm' ? String(number) : number;
+        const data = { notification: null, data: { kind, conversationId, sequence } };
+        return tasks.get(task)?.({ data });
+      };
+      await wake('message', 7);
+      await wake('read', 6);
+      assert.deepEqual(calls, []);
+      await wake('read', 7);
+      assert.deepEqual(calls, [REQUESTS[provider].identifier]);
+    });
+
+    it('registers the preview level', async () => {
+      const { expo, calls, registerDevice } = createFixture(provider);
+      const client = { push: { registerDevice } } as Client;
+      await expoPush(expo, { preview: 'none' })(
+        client,
+        provider === 'apns' ? 'ios' : 'android',
+      ).register();
+      const targets = calls.filter((call) => typeof call === 'object');
+      assert.deepEqual(targets, [{ provider, token: 'first', preview: 'none' }]);
+    });
+
     it('opens the message once after a cold start, and again on a later tap', () => {
       const { push, listeners, response } = createFixture(provider);
       const opened: object[] = [];
@@ -150,7 +182,7 @@ for (const provider of ['apns', 'fcm'] as const)
       const { push, calls } = createFixture(provider);
       await push.setUnsentReminder(true);
       await push.setUnsentReminder(false);
-      assert.deepEqual(calls, [{ shown: 'unsent' }, 'unsent']);
+      assert.deepEqual(calls, [{ shown: 'unsent' }, { canceled: 'unsent' }, 'unsent']);
     });
 
     it("dismisses only the open conversation's notification", async () => {

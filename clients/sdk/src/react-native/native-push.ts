@@ -1,28 +1,75 @@
 /** Push notifications with the device's own APNs or FCM token. Expo's push service is not involved. */
-import type { Push } from '../client-interface.ts';
+import type { Push, PushTarget } from '../client-interface.ts';
 import { type MessageTarget, parseTarget } from './message-target.ts';
 import {
   assertModule,
   type NotificationRequest,
   type NotificationResponse,
   type NotificationsModule,
+  type TaskManagerModule,
 } from './native-modules.ts';
 import type { CreatePush, PushPort, PushStatus } from './push-port.ts';
 
-interface NativePushDependencies {
+export interface ExpoPushOptions {
+  /** What a notification shows: `full` (the default), `sender` or `none`. */
+  readonly preview?: PushTarget['preview'];
+  /** The `expo-task-manager` module, which lets a closed app remove the notification of a read or deleted message. */
+  readonly TaskManager?: TaskManagerModule;
+}
+
+interface NativePushDependencies extends Pick<ExpoPushOptions, 'preview'> {
   readonly expo: NotificationsModule;
   readonly provider: 'apns' | 'fcm';
   readonly server: Pick<Push, 'registerDevice'>;
+  /** The registration of the background task. */
+  readonly registering?: Promise<unknown> | undefined;
 }
+
+const RETRACTION_TASK = 'parley-retractions';
+/** `BackgroundNotificationTaskResult.NewData`. iOS wakes an app less often if it reports nothing. */
+const NEW_DATA = 0;
+const UNSENT = 'unsent';
 
 /** The device has one token, so the next user's registration waits for its deletion. */
 const deletions = new WeakMap<NotificationsModule, Promise<unknown>>();
 
-/** Takes the `expo-notifications` module, and returns the value for an account's `push` option. */
-export function expoPush(expo: NotificationsModule): CreatePush {
+/**
+ * Takes the `expo-notifications` module, and returns the value for an account's `push` option. Call it outside your
+ * components, because the system runs no component when it wakes the app for a task.
+ */
+export function expoPush(expo: NotificationsModule, options: ExpoPushOptions = {}): CreatePush {
   assertModule('Notifications', expo);
+  const { preview, TaskManager } = options;
+  let registering: Promise<unknown> | undefined;
+  if ('TaskManager' in options) {
+    assertModule('TaskManager', TaskManager);
+    TaskManager?.defineTask(RETRACTION_TASK, ({ data }) =>
+      retract(expo, data).then(() => NEW_DATA),
+    );
+    registering = expo.registerTaskAsync?.(RETRACTION_TASK);
+    // `register` reports the failure.
+    registering?.catch(() => undefined);
+  }
   return ({ push: server }, os) =>
-    new NativePush({ expo, server, provider: os === 'ios' ? 'apns' : 'fcm' });
+    new NativePush({ expo, server, provider: os === 'ios' ? 'apns' : 'fcm', preview, registering });
+}
+
+/** Handles a `read` push. The task also runs for every other notification, and on Android for taps. */
+async function retract(expo: NotificationsModule, payload: unknown): Promise<void> {
+  const fields = (payload as { data?: { kind?: unknown } } | null)?.data;
+  const target = fields?.kind === 'read' ? parseTarget(fields) : undefined;
+  if (target !== undefined) await dismiss(expo, target);
+}
+
+/** Keeps a notification that is known to be newer than `sequence`, because the system can delay a retraction. */
+async function dismiss(expo: NotificationsModule, target: MessageTarget): Promise<void> {
+  const { conversationId, sequence } = target;
+  const isNewer = (request: NotificationRequest): boolean =>
+    sequence !== undefined && (findTarget(request)?.sequence ?? 0) > sequence;
+  // The server uses the conversation ID as APNs collapse ID and as FCM tag, and both end up in the identifier.
+  for (const { request } of await expo.getPresentedNotificationsAsync())
+    if (request.identifier.includes(conversationId) && !isNewer(request))
+      await expo.dismissNotificationAsync(request.identifier);
 }
 
 export class NativePush implements PushPort {
@@ -49,6 +96,7 @@ export class NativePush implements PushPort {
     await this.#sendToken(await expo.getDevicePushTokenAsync());
     // The server's request to open the app is obsolete now.
     this.dismiss('session_expired').catch(() => undefined);
+    await this.#deps.registering;
     return 'on';
   }
 
@@ -71,12 +119,8 @@ export class NativePush implements PushPort {
     };
   }
 
-  async dismiss(conversationId: string): Promise<void> {
-    const { expo } = this.#deps;
-    // The server uses the conversation ID as APNs collapse ID and as FCM tag, and both end up in the identifier.
-    for (const { request } of await expo.getPresentedNotificationsAsync())
-      if (request.identifier.includes(conversationId))
-        await expo.dismissNotificationAsync(request.identifier);
+  dismiss(conversationId: string): Promise<void> {
+    return dismiss(this.#deps.expo, { conversationId });
   }
 
   async setBadge(count: number): Promise<void> {
@@ -86,14 +130,15 @@ export class NativePush implements PushPort {
 
   async setUnsentReminder(isShown: boolean): Promise<void> {
     const { expo, provider } = this.#deps;
-    const identifier = 'unsent';
-    if (isShown)
-      await expo.scheduleNotificationAsync({
-        identifier,
-        content: { title: 'Unsent messages', body: 'Open the app to finish sending.' },
-        trigger: provider === 'fcm' ? { channelId: 'parley_messages' } : null,
-      });
-    else await expo.dismissNotificationAsync(identifier);
+    if (isShown) return this.#remind(provider === 'fcm' ? { channelId: 'parley_messages' } : null);
+    await expo.cancelScheduledNotificationAsync?.(UNSENT);
+    await expo.dismissNotificationAsync(UNSENT);
+  }
+
+  scheduleUnsentReminder(delayMs: number): Promise<void> {
+    // iOS ignores the channel.
+    const trigger = { type: 'timeInterval', seconds: delayMs / 1000, channelId: 'parley_messages' };
+    return this.#remind(trigger);
   }
 
   async unregister(): Promise<void> {
@@ -101,11 +146,20 @@ export class NativePush implements PushPort {
     this.#token = undefined;
     const deletion = Promise.allSettled([
       expo.unregisterForNotificationsAsync(),
+      expo.cancelScheduledNotificationAsync?.(UNSENT),
       expo.dismissAllNotificationsAsync(),
       this.setBadge(0),
     ]);
     deletions.set(expo, deletion);
     await deletion;
+  }
+
+  async #remind(trigger: { channelId: string } | null): Promise<void> {
+    await this.#deps.expo.scheduleNotificationAsync({
+      identifier: UNSENT,
+      content: { title: 'Unsent messages', body: 'Open the app to finish sending.' },
+      trigger,
+    });
   }
 
   #watchToken(): { remove(): void } | undefined {
@@ -121,10 +175,10 @@ export class NativePush implements PushPort {
   }
 
   async #sendToken({ data }: { data: unknown }): Promise<void> {
-    const { server, provider } = this.#deps;
+    const { server, provider, preview } = this.#deps;
     const token = String(data);
     if (token === this.#token) return;
-    await server.registerDevice({ provider, token });
+    await server.registerDevice({ provider, token, ...(preview && { preview }) });
     this.#token = token;
   }
 

@@ -35,7 +35,7 @@ export class PasswordAccount {
     assertModules(modules);
     installPolyfills(options);
     this.#options = options;
-    this.#slots = new StorageSlots(modules, databases);
+    this.#slots = new StorageSlots(options, databases);
     this.#sessions = createSecureItem<StoredSession>(modules, 'parley.session');
   }
 
@@ -100,6 +100,7 @@ export class PasswordAccount {
       url,
       credential: (why, gatewayUrl) => auth.credential(why, gatewayUrl),
     });
+    await session.prepare();
     await session.start();
     return session;
   }

@@ -16,6 +16,8 @@ export interface PushPort {
   setBadge(count: number): Promise<void>;
   /** Shows or removes the notification about unsent messages. */
   setUnsentReminder(isShown: boolean): Promise<void>;
+  /** Makes the system show that notification later, unless `setUnsentReminder(false)` is called first. */
+  scheduleUnsentReminder?(delayMs: number): Promise<void>;
   /** Invalidates the device's token, and removes its notifications. */
   unregister(): Promise<void>;
 }

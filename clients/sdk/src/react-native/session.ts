@@ -1,32 +1,48 @@
 /** Connects one user's client to the device's storage, app state, network and notifications. */
 import type { Client, ClientOptions } from '../client-interface.ts';
-import { createClient } from '../client.ts';
+import { createClient, getEngine } from '../client.ts';
 import { longPollTransport } from '../connection/long-poll.ts';
 import type { Transport } from '../connection/transport.ts';
 import { webSocketTransport } from '../connection/websocket.ts';
-import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
-import type { HostPort } from '../host.ts';
+import type { E2eePort, EndToEnd } from '../e2ee/e2ee-interface.ts';
+import { type HostPort, platformHost } from '../host.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import { type PutPart, putPart } from '../media/put-part.ts';
 import { Cell, type Store } from '../store.ts';
+import { BackgroundSending } from './background-sending.ts';
+import type { FileStorage } from './disk-files.ts';
 import type { NativeFiles } from './files-interface.ts';
 import { limitToForeground } from './foreground-transport.ts';
 import { createForeground, createHost } from './host.ts';
 import type { NativeModules } from './native-modules.ts';
 import type { CreatePush, PushPort, PushStatus } from './push-port.ts';
-import { watchUnsent } from './unsent-reminder.ts';
 import type { UserStorage } from './user-storage.ts';
+import { createWebFiles } from './web-files.ts';
+import type { WrappingKey } from './wrapping-key.ts';
 
 export interface NativeOptions {
   readonly modules: NativeModules;
   /** Enables push notifications. Use `expoPush(Notifications)`. */
   readonly push?: CreatePush;
-  /** Enables attachments. This replaces the global `Blob`, because React Native's class cannot hold bytes. */
-  readonly files?: boolean;
+  /**
+   * Enables attachments. Use `expoFiles(FileSystem)`. With `true`, files are held in memory, and the SDK replaces the
+   * global `Blob`.
+   */
+  readonly files?: boolean | FileStorage;
+  /** Enables end-to-end encryption. Use `nativeEncryption(subtle)` from `@parley/sdk/react-native-e2ee`. */
+  readonly e2ee?: NativeEncryption;
   /** Default: WebSocket, and then long polling. */
   readonly transports?: readonly Transport[];
   /** The clock, timers and randomness. Default: the platform's. */
   readonly host?: HostPort;
+}
+
+/** The result of `nativeEncryption`. Only the SDK calls its methods. */
+export interface NativeEncryption {
+  install(): void;
+  /** Rejects if the app's cryptography is incomplete or wrong. */
+  check(): Promise<void>;
+  create(): EndToEnd;
 }
 
 export interface NativeSession {
@@ -34,11 +50,11 @@ export interface NativeSession {
   readonly client: Client;
   /** Mark messages as read only while this is true. */
   readonly foreground: Store<boolean>;
-  /** Undefined without the `files` option. */
+  /** Undefined without the `files` option. With `expoFiles`, use `files` instead of the methods that return blobs. */
   readonly media: MediaFiles | undefined;
   /** Undefined unless the `files` option is `expoFiles(FileSystem)`. */
   readonly files: NativeFiles | undefined;
-  /** Undefined without the `e2ee` option, which is `nativeEncryption(subtle)` from `@parley/sdk/react-native-e2ee`. */
+  /** Undefined without the `e2ee` option. */
   readonly e2ee: EndToEnd | undefined;
   /** Undefined without the `push` option. */
   readonly push: Pick<PushPort, 'listen' | 'dismiss'> | undefined;
@@ -61,6 +77,8 @@ export class DeviceSession implements NativeSession {
   readonly push: PushPort | undefined;
   readonly pushState: Cell<PushRegistration> = new Cell({});
   readonly #storage: UserStorage;
+  readonly #encryption: NativeEncryption | undefined;
+  readonly #sending: BackgroundSending;
   #subscriptions: (() => void)[] = [];
 
   constructor(
@@ -69,22 +87,57 @@ export class DeviceSession implements NativeSession {
     server: Pick<ClientOptions, 'url' | 'credential'>,
   ) {
     const { modules, transports = [webSocketTransport(), longPollTransport()] } = options;
+    const { host = platformHost() } = options;
+    const { files, wrappingKey } = storage;
+    const foreground = createForeground(modules);
+    const sending = new BackgroundSending({
+      foreground,
+      host,
+      device: modules.ParleyDevice,
+      getPush: () => this.push,
+      hasUnsent: () => this.#hasUnsent(),
+      isOffline: () => this.client.connection.get().phase === 'offline',
+    });
     this.#storage = storage;
+    this.#encryption = options.e2ee;
+    this.#sending = sending;
     this.url = server.url;
-    this.foreground = createForeground(modules);
-    this.media = options.files ? mediaFiles({ shelf: storage.items, put: putWithType }) : undefined;
+    this.foreground = foreground;
+    this.media =
+      files?.createMedia(putWithType) ??
+      (options.files ? mediaFiles({ shelf: storage.items, put: putWithType }) : undefined);
+    this.files =
+      files ?? (options.files === true ? undefined : this.media && createWebFiles(this.media));
+    this.e2ee = options.e2ee?.create();
     this.client = createClient({
       ...server,
       store: storage.store,
-      host: createHost(modules, options.host),
-      transports: transports.map((transport) => limitToForeground(transport, this.foreground)),
+      host: createHost(modules, host, sending.mayConnect),
+      transports: transports.map((transport) => limitToForeground(transport, foreground, sending)),
       ...(this.media && { media: this.media }),
+      ...(this.e2ee && wrappingKey && { e2ee: withWrappingKey(this.e2ee, wrappingKey) }),
     });
     this.push = options.push?.(this.client, modules.Platform.OS);
   }
 
+  /**
+   * Call this before `start`. Rejects if encryption cannot work, because a client without it would send new
+   * conversations in plaintext.
+   */
+  async prepare(): Promise<void> {
+    await this.#encryption?.check();
+    await this.#storage.wrappingKey?.load();
+    await this.#storage.files?.start();
+  }
+
   async start(): Promise<void> {
-    await this.client.start();
+    this.#storage.onOutboxChange = () => this.#sending.update();
+    this.#sending.start();
+    await this.client.start().catch((error: unknown) => {
+      this.#sending.stop();
+      throw error;
+    });
+    this.#sending.update();
     if (this.push !== undefined) this.#watchPush(this.push);
   }
 
@@ -123,14 +176,28 @@ export class DeviceSession implements NativeSession {
       client.on('deleted', ({ conversationId }) => {
         push.dismiss(conversationId).catch(() => undefined);
       }),
-      watchUnsent(this.foreground, this.#storage.store, push),
     ];
     update();
   }
 
+  #hasUnsent(): boolean {
+    const { machine } = getEngine(this.client).outbox;
+    const entries = machine.conversations().flatMap((id) => machine.getEntries(id));
+    return entries.some(({ failed }) => failed === undefined);
+  }
+
   #unsubscribe(): void {
+    this.#sending.stop();
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
   }
+}
+
+/** Makes the encryption layer store its keys encrypted. */
+function withWrappingKey(e2ee: EndToEnd, key: WrappingKey): E2eePort {
+  return {
+    connect: (client) => e2ee.connect(Object.assign(client, { loadWrappingKey: () => key.load() })),
+    conversations: (port, context) => e2ee.conversations(port, context),
+  };
 }
 
 /** React Native on Android rejects a request body that has no content type. */

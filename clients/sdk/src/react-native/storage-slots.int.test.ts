@@ -18,7 +18,10 @@ describe('StorageSlots', () => {
       },
     };
     const launch = (): StorageSlots =>
-      new StorageSlots({ SQLite } as NativeModules, { messages: 'messages.db', items: 'app.db' });
+      new StorageSlots(
+        { modules: { SQLite } as NativeModules },
+        { messages: 'messages.db', items: 'app.db' },
+      );
     /** Returns the users whose uploads `owner` finds, and then queues an upload. */
     async function visit(owner: string): Promise<string[]> {
       await launch().select(owner);

@@ -3,17 +3,16 @@
  * slot's owner. A sign-out frees its slot for the next user.
  */
 import type { ItemDatabase } from './item-database.ts';
-import type { NativeModules } from './native-modules.ts';
-import { type DatabaseNames, UserStorage } from './user-storage.ts';
+import { type DatabaseNames, type StorageOptions, UserStorage } from './user-storage.ts';
 
 export class StorageSlots {
   readonly settings: ItemDatabase;
-  readonly #modules: NativeModules;
+  readonly #options: StorageOptions;
   readonly #names: DatabaseNames;
   readonly #storages: UserStorage[] = [];
 
-  constructor(modules: NativeModules, names: DatabaseNames) {
-    this.#modules = modules;
+  constructor(options: StorageOptions, names: DatabaseNames) {
+    this.#options = options;
     this.#names = names;
     this.settings = this.#getStorage(0).items;
   }
@@ -61,7 +60,7 @@ export class StorageSlots {
   #getStorage(slot: number): UserStorage {
     const rename = (name: string): string =>
       slot === 0 ? name : name.replace(/(\.\w+)?$/, `-${slot}$&`);
-    return (this.#storages[slot] ??= new UserStorage(this.#modules, {
+    return (this.#storages[slot] ??= new UserStorage(this.#options, {
       messages: rename(this.#names.messages),
       items: rename(this.#names.items),
     }));

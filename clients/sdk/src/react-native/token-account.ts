@@ -146,6 +146,7 @@ export class TokenAccount implements Store<TokenAccountState> {
         );
       }),
     );
+    await session.prepare();
     await session.start().catch(async (error: unknown) => {
       throw isCurrent() ? await explainStartError(error, url) : error;
     });
@@ -186,7 +187,7 @@ export class TokenAccount implements Store<TokenAccountState> {
 
   #openStorage(owner: string): UserStorage {
     const names = { messages: `parley-${owner}.db`, items: `parley-${owner}-items.db` };
-    return new UserStorage(this.#options.modules, names);
+    return new UserStorage(this.#options, names);
   }
 
   /** A hash is a valid file name for any ID, and keeps email addresses out of the names. */

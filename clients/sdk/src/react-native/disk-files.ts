@@ -1,0 +1,206 @@
+/** One user's attachments on disk: the files of unsent messages, and the cache of downloads. */
+import { platformHost } from '../host.ts';
+import type { FilePlace, OpenOptions } from '../media/download.ts';
+import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
+import type { MediaPort, MediaServer, OutgoingFile } from '../media/media-interface.ts';
+import type { PutPart } from '../media/put-part.ts';
+import { loadThumbnail } from '../media/thumbnails.ts';
+import { Uploads } from '../media/uploads.ts';
+import type { Attachment } from '../protocol/contract.ts';
+import { ClientError } from '../protocol/errors.ts';
+import type { CacheTable, StorePort, StorePut } from '../storage/store-port.ts';
+import { toDataUri } from './base64.ts';
+import { DiskShelf } from './disk-shelf.ts';
+import { FileCache } from './file-cache.ts';
+import { FileDownloads } from './file-downloads.ts';
+import { createPath, DiskBlob, diskFullError, FileFolder } from './file-folder.ts';
+import type { LocalFile, NativeFiles } from './files-interface.ts';
+import type { ItemDatabase } from './item-database.ts';
+import { FILE_TESTS, runKnownAnswerTests } from './known-answers.ts';
+import { assertModule, type FileSystemModule } from './native-modules.ts';
+
+export interface FileStorage {
+  readonly expo: FileSystemModule;
+  readonly cacheBytesMax: number;
+}
+
+interface DiskFilesDependencies extends FileStorage {
+  /** The name of the user's folders. */
+  readonly name: string;
+  readonly items: ItemDatabase;
+  readonly store: Pick<StorePort, 'readCache'>;
+  readonly excludeFromBackup: (uri: string) => void;
+}
+
+/**
+ * Takes the `expo-file-system` module, and returns the value for an account's `files` option. `cacheBytesMax` limits
+ * each user's downloaded files, and defaults to 500 MB.
+ */
+export function expoFiles(
+  expo: FileSystemModule,
+  { cacheBytesMax = 500_000_000 }: { readonly cacheBytesMax?: number } = {},
+): FileStorage {
+  assertModule('FileSystem', expo);
+  return { expo, cacheBytesMax };
+}
+
+export class DiskFiles implements NativeFiles {
+  readonly #waiting: FileFolder;
+  readonly #cached: FileFolder;
+  readonly #shelf: DiskShelf;
+  readonly #cache: FileCache;
+  readonly #downloads: FileDownloads;
+  readonly #copyBytesMax: number;
+  /** The uploads that are being copied into the cache, by media ID. */
+  readonly #copies = new Map<string, Promise<unknown>>();
+  #starting: Promise<void> | undefined;
+  #server: MediaServer | undefined;
+
+  constructor({
+    expo,
+    cacheBytesMax,
+    name,
+    items,
+    store,
+    excludeFromBackup,
+  }: DiskFilesDependencies) {
+    const { document: documents, cache } = expo.Paths;
+    // The system never backs up the cache folder, but it may empty that folder at any time.
+    this.#waiting = new FileFolder(expo, [documents.uri, 'parley', name], excludeFromBackup);
+    this.#cached = new FileFolder(expo, [cache.uri, 'parley', name]);
+    this.#shelf = new DiskShelf(items, this.#waiting);
+    const folder = this.#cached;
+    const host = platformHost();
+    this.#cache = new FileCache({ folder, items, store, host, bytesMax: cacheBytesMax });
+    this.#copyBytesMax = cacheBytesMax / 2;
+    this.#downloads = new FileDownloads(folder, this.#cache);
+  }
+
+  /** Call this before the client starts. */
+  async start(): Promise<void> {
+    await runKnownAnswerTests(FILE_TESTS, 'expo-crypto');
+    // Files that cannot be deleted now are deleted at the next start.
+    await (this.#starting ??= Promise.allSettled([
+      this.#cache.load(),
+      this.#shelf.deleteUnused(),
+    ]).then(() => undefined));
+  }
+
+  /** Returns the client's `media` option. Its methods that return blobs still need the global `Blob`. */
+  createMedia(put: PutPart): MediaFiles {
+    const media = mediaFiles({ shelf: this.#shelf, put });
+    const connect = media.connect.bind(media);
+    const createUploads = (server: MediaServer): Uploads =>
+      new Uploads({
+        server,
+        shelf: this.#shelf,
+        put: (...args) => {
+          const transfer = put(...args);
+          return server.trackTransfer?.(transfer) ?? transfer;
+        },
+        onUploaded: (mediaId, blob) => this.#cacheUpload(mediaId, blob),
+      });
+    const overrides: Required<MediaPort> & Pick<MediaFiles, 'upload'> = {
+      connect: (server) => {
+        connect((this.#server = server));
+        return createUploads(server);
+      },
+      upload: async (file) =>
+        createUploads(this.#requireServer()).uploadNow({ ...file, plain: true }),
+      // The other files follow their messages.
+      clearCache: () => this.#cache.deleteUnreferenced(),
+      wipe: () => this.clearWaiting(),
+    };
+    return Object.assign(media, overrides);
+  }
+
+  async attach({ uri, mimeType, thumbnail, ...details }: LocalFile): Promise<OutgoingFile> {
+    const blob = await this.#copy(uri, mimeType, details.name);
+    if (thumbnail === undefined) return { ...details, blob };
+    const { width, height } = thumbnail;
+    const small = await this.#copy(thumbnail.uri, 'image/jpeg', 'thumbnail');
+    return { ...details, blob, thumbnail: { blob: small, width, height } };
+  }
+
+  open(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<string> {
+    return this.#open(attachment, place, Infinity, options);
+  }
+
+  thumbnail(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<string> {
+    return loadThumbnail(attachment, (file, bytesMax) =>
+      this.#open(file, place, bytesMax, options),
+    );
+  }
+
+  async waiting(key: string): Promise<readonly string[]> {
+    const files = (await this.#shelf.get(key)) ?? [];
+    return Promise.all(
+      files.map(async ({ blob }) =>
+        blob instanceof DiskBlob ? blob.folder.getUri(blob.path) : toDataUri(blob),
+      ),
+    );
+  }
+
+  /** Call this before each write to the message cache. */
+  follow(puts: readonly StorePut<CacheTable>[]): void {
+    this.#cache.follow(puts);
+  }
+
+  async clearCache(): Promise<void> {
+    await this.settle();
+    await this.#cache.clear();
+  }
+
+  clearWaiting(): Promise<void> {
+    return this.#shelf.clear();
+  }
+
+  /** Cancels the downloads, and waits for the other writes. */
+  async settle(): Promise<void> {
+    await this.#downloads.cancelAll();
+    await this.#shelf.enqueue(async () => undefined);
+  }
+
+  async #open(
+    file: Attachment,
+    place: FilePlace,
+    bytesMax: number,
+    options: OpenOptions,
+  ): Promise<string> {
+    // The sender's own file may still be on its way into the cache.
+    await this.#copies.get(file.mediaId);
+    const request = { server: this.#requireServer(), file, place, bytesMax };
+    const cached = await this.#downloads.open(request, options);
+    await this.#cache.use(cached, place);
+    return this.#cached.getUri(cached.path);
+  }
+
+  async #copy(uri: string, type: string, name: string | undefined): Promise<Blob> {
+    if (!this.#cache.makeSpace(this.#waiting.measure(uri))) throw diskFullError();
+    const path = createPath(name, type);
+    const size = await this.#waiting.copy(uri, path);
+    return new DiskBlob(this.#waiting, { path, type, size }) as unknown as Blob;
+  }
+
+  /** Spares the sender a download. The copy is queued before the shelf can delete the original. */
+  #cacheUpload(mediaId: string, blob: Blob): void {
+    if (blob.size > this.#copyBytesMax) return;
+    const path = createPath(blob instanceof DiskBlob ? blob.path.split('/')[1] : '', blob.type);
+    const file = this.#cache.add({ id: mediaId, mediaId, path, bytes: blob.size });
+    const copying = this.#shelf
+      .enqueue(async () => {
+        await this.#cached.save(blob, path);
+        // The message may have been deleted meanwhile.
+        if (this.#cache.find(mediaId) !== file) this.#cached.delete(path);
+      })
+      .catch(() => undefined)
+      .finally(() => this.#copies.delete(mediaId));
+    this.#copies.set(mediaId, copying);
+  }
+
+  #requireServer(): MediaServer {
+    if (this.#server === undefined)
+      throw new ClientError('TOKEN_INVALID', 'start the client first');
+    return this.#server;
+  }
+}

@@ -1,0 +1,107 @@
+/** Keeps the files of unsent messages on disk, and their keys and paths in SQLite. */
+import { fromBase64 } from '../media/bytes.ts';
+import type { FileShelf, StoredFile } from '../media/file-store.ts';
+import { ByteBlob } from './byte-blob.ts';
+import { createPath, DiskBlob, type FileFolder } from './file-folder.ts';
+import { decodeFiles, encodeFiles } from './file-records.ts';
+import type { ItemDatabase } from './item-database.ts';
+
+type BlobRecord = Pick<DiskBlob, 'path' | 'type' | 'size'>;
+
+export class DiskShelf implements FileShelf {
+  readonly #items: ItemDatabase;
+  readonly #folder: FileFolder;
+  #queueTail: Promise<unknown> = Promise.resolve();
+
+  constructor(items: ItemDatabase, folder: FileFolder) {
+    this.#items = items;
+    this.#folder = folder;
+  }
+
+  async put(key: string, files: readonly StoredFile[]): Promise<void> {
+    if (files.length > 0) await this.enqueue(() => this.#put(key, files));
+  }
+
+  get(key: string): Promise<readonly StoredFile[] | undefined> {
+    return this.enqueue(async () => (await this.#get(key)) ?? this.#migrate(key));
+  }
+
+  remove(key: string): Promise<void> {
+    return this.enqueue(async () => {
+      await this.#items.remove(key);
+      const text = await this.#items.read(`waiting/${key}`);
+      if (text === undefined) return;
+      await this.#items.delete(`waiting/${key}`);
+      // The app may have passed one file to several messages.
+      const used = new Set(await this.#listAllPaths());
+      for (const path of listPaths(text)) if (!used.has(path)) this.#folder.delete(path);
+    });
+  }
+
+  clear(): Promise<void> {
+    return this.enqueue(async () => {
+      this.#folder.keepOnly([]);
+      await this.#items.deleteAll('waiting');
+      await this.#items.clear();
+    });
+  }
+
+  /** Deletes the files that an earlier run of the app attached but never sent. */
+  deleteUnused(): Promise<void> {
+    return this.enqueue(async () => this.#folder.keepOnly(await this.#listAllPaths()));
+  }
+
+  /** The SDK does not wait for `put` before it calls `get` or `remove`, so operations run in the order of their calls. */
+  enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queueTail.then(work, work);
+    this.#queueTail = result;
+    return result;
+  }
+
+  async #put(key: string, files: readonly StoredFile[]): Promise<void> {
+    const text = await encodeFiles(files, async (blob): Promise<BlobRecord> => {
+      const { type, size } = blob;
+      if (blob instanceof DiskBlob && blob.folder === this.#folder)
+        return { path: blob.path, type, size };
+      const path = createPath('', type);
+      await this.#folder.save(blob, path);
+      return { path, type, size };
+    });
+    await this.#items.write(`waiting/${key}`, text);
+  }
+
+  async #get(key: string): Promise<readonly StoredFile[] | undefined> {
+    const text = await this.#items.read(`waiting/${key}`);
+    if (text === undefined) return undefined;
+    return decodeFiles(text, (record: BlobRecord) => new DiskBlob(this.#folder, record));
+  }
+
+  /** Moves a base64 row of `files: true` to disk. If the disk is full, the upload runs from memory. */
+  async #migrate(key: string): Promise<readonly StoredFile[] | undefined> {
+    const files = await this.#items.get(
+      key,
+      ({ base64, type }) => new ByteBlob([fromBase64(base64)], { type }),
+    );
+    if (files === undefined) return undefined;
+    try {
+      await this.#put(key, files);
+    } catch {
+      return files;
+    }
+    await this.#items.remove(key);
+    return this.#get(key);
+  }
+
+  async #listAllPaths(): Promise<string[]> {
+    return (await this.#items.readAll('waiting')).flatMap(listPaths);
+  }
+}
+
+function listPaths(text: string): string[] {
+  const paths: string[] = [];
+  decodeFiles(text, (record: BlobRecord) => {
+    paths.push(record.path);
+    return record;
+  });
+  return paths;
+}
