@@ -15,6 +15,8 @@ const { createServer, maxHeaderSize, STATUS_CODES } = process.getBuiltinModule('
 export const REQUEST_HEAD_BYTES_MAX: number = Math.max(32 * 1024, maxHeaderSize);
 /** How long a rejected client may keep sending. Closing a socket with unread data resets it, which can discard the response. */
 const LINGER_MS = 2000;
+/** Node's default, which it would drop together with `requestTimeout`. */
+const HEADERS_MS = 60_000;
 
 interface ClientError extends Error {
   readonly code?: string;
@@ -24,7 +26,14 @@ interface ClientError extends Error {
 
 export function createHttp1Server(listener: NodeListener, options: ServerOptions = {}): Server {
   const rejectHost = createRejecter(400, 'the Host header is missing: add it to the request');
-  const settings = { ...options, maxHeaderSize: REQUEST_HEAD_BYTES_MAX, requireHostHeader: false };
+  // A slow upload can take any time, so node-http.ts limits a body's progress instead.
+  const timeouts = { requestTimeout: 0, headersTimeout: HEADERS_MS };
+  const settings = {
+    ...timeouts,
+    ...options,
+    maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
+    requireHostHeader: false,
+  };
   const server = createServer(settings, (incoming, outgoing) => {
     // RFC 9112 §3.2
     const lacksHost = incoming.httpVersion === '1.1' && incoming.headers.host === undefined;

@@ -7,6 +7,8 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { HttpRequest, HttpResponse } from './exchange.ts';
+import { errorResponse, type HttpError } from './http-error.ts';
+import { createHttp1Server } from './http1-server.ts';
 import { createListener } from './node-http.ts';
 
 describe('a response and its client', () => {
@@ -150,3 +152,45 @@ async function* generateEndlessBody(): AsyncIterable<Uint8Array> {
     await new Promise(setImmediate);
   }
 }
+
+describe('a request body that stops arriving', () => {
+  const listener = createListener(
+    ({ body }) =>
+      text(body).then(
+        () => ({ status: 204 }),
+        (error: HttpError) => errorResponse(error, 'req'),
+      ),
+    50,
+  );
+
+  it('is rejected over HTTP/1.1, where only the headers have a total time limit', async () => {
+    const server = createHttp1Server(listener);
+    assert.deepEqual([server.requestTimeout, server.headersTimeout], [0, 60_000]);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const socket = createConnection((server.address() as AddressInfo).port, '127.0.0.1');
+    socket.write('PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n');
+    const drip = setInterval(() => socket.write('x'), 10);
+    const [response] = (await once(socket, 'data')) as [Buffer];
+    clearInterval(drip);
+    socket.destroy();
+    server.close();
+    assert.match(String(response), /^HTTP\/1.1 408 /);
+  });
+
+  it('is rejected over HTTP/2, unless it belongs to a streaming call', async () => {
+    const server = createHttp2Server(listener);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    const [call, upload] = ['POST', 'PUT'].map((method) => session.request({ ':method': method }));
+    assert.ok(call !== undefined && upload !== undefined);
+    const responses = [once(call, 'response'), once(upload, 'response')];
+    await responses[1];
+    call.end();
+    const statuses = (await Promise.all(responses)).map(
+      ([headers]) => (headers as Record<string, number>)[':status'],
+    );
+    session.destroy();
+    server.close();
+    assert.deepEqual(statuses, [204, 408]);
+  });
+});

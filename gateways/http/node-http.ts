@@ -4,12 +4,16 @@ import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { finished, type Readable } from 'node:stream';
 import { ParleyError } from '../../core/errors.ts';
 import type { HttpHandler, HttpRequest, HttpResponse } from './exchange.ts';
+import { HttpError } from './http-error.ts';
 
 type Incoming = IncomingMessage | Http2ServerRequest;
 type Outgoing = ServerResponse | Http2ServerResponse;
 
 /** How long a client may keep sending after it has received its response. */
 const UNREAD_BODY_MS = 30_000;
+/** A body is rejected if the server waits this long for its next PROGRESS_BYTES. */
+const STALL_MS = 120_000;
+const PROGRESS_BYTES = 4096;
 /** An HTTP/1.1 connection is closed if more requests than this are waiting behind the current request. */
 const PIPELINE_DEPTH_MAX = 64;
 /** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids (RFC 9113 §8.2.2). */
@@ -23,9 +27,9 @@ const OF_THE_CONNECTION: ReadonlySet<string> = new Set([
 export type NodeListener = (incoming: Incoming, outgoing: Outgoing) => void;
 
 /** Returns a request listener for either server. The handler must never reject. */
-export function createListener(handler: HttpHandler): NodeListener {
+export function createListener(handler: HttpHandler, stallMs: number = STALL_MS): NodeListener {
   const respond: NodeListener = (incoming, outgoing) => {
-    handler(new NodeRequest(incoming, outgoing))
+    handler(new NodeRequest(incoming, outgoing, stallMs))
       .then((response) => writeResponse(incoming, outgoing, response))
       // Aborting is the only way to tell the client that a stream failed partway.
       .catch(() => abortResponse(outgoing));
@@ -78,7 +82,7 @@ class NodeRequest implements HttpRequest {
   readonly #outgoing: Outgoing;
   #signal: AbortSignal | undefined;
 
-  constructor(incoming: Incoming, outgoing: Outgoing) {
+  constructor(incoming: Incoming, outgoing: Outgoing, stallMs: number) {
     this.#outgoing = outgoing;
     this.httpVersion = incoming.httpVersion;
     this.method = incoming.method ?? 'GET';
@@ -91,7 +95,10 @@ class NodeRequest implements HttpRequest {
     this.query = url?.searchParams ?? new URLSearchParams();
     this.headers = readHeaders(incoming);
     this.peerAddress = incoming.socket.remoteAddress ?? '';
-    this.body = { [Symbol.asyncIterator]: () => readBody(incoming) };
+    this.body = {
+      [Symbol.asyncIterator]: () =>
+        canStall(incoming) ? readUnlessStalled(incoming, stallMs) : readBody(incoming),
+    };
   }
 
   /** Created lazily, because most requests are handled immediately. */
@@ -116,6 +123,43 @@ class NodeRequest implements HttpRequest {
     // Do not abort a completed response, because the connection may already be in use for the next request.
     if (!isFlushed(this.#outgoing)) abortResponse(this.#outgoing);
   }
+}
+
+/** A streaming call over HTTP/2 can be idle for any time. */
+function canStall({ complete, httpVersionMajor, method, headers }: Incoming): boolean {
+  return !complete && (httpVersionMajor === 1 || method === 'PUT' || 'content-length' in headers);
+}
+
+/** Only the time spent waiting for the client counts. */
+async function* readUnlessStalled(incoming: Incoming, stallMs: number): AsyncGenerator<Uint8Array> {
+  const chunks = readBody(incoming);
+  let [bytes, waitedMs, isWaiting] = [0, 0, false];
+  try {
+    for (;;) {
+      const startMs = performance.now();
+      let timer: NodeJS.Timeout | undefined;
+      isWaiting = true;
+      const next = await new Promise<IteratorResult<Uint8Array>>((resolve, reject) => {
+        timer = setTimeout(() => reject(stalledError()), Math.max(1, stallMs - waitedMs));
+        chunks.next().then(resolve, reject);
+      }).finally(() => clearTimeout(timer));
+      isWaiting = false;
+      if (next.done === true) return;
+      bytes += next.value.length;
+      waitedMs += performance.now() - startMs;
+      if (bytes >= PROGRESS_BYTES) [bytes, waitedMs] = [0, 0];
+      yield next.value;
+    }
+  } finally {
+    // After a stall, the reader ends only when data arrives or the connection closes.
+    const ending = chunks.return(undefined).catch(() => undefined);
+    if (!isWaiting) await ending;
+  }
+}
+
+function stalledError(): HttpError {
+  const message = 'the request body stopped arriving: check the connection and retry';
+  return new HttpError('DEADLINE', message, { status: 408 });
 }
 
 /** Throws CANCELED if the client disconnects, so that no reader mistakes that for an internal error. */
