@@ -36,6 +36,7 @@ const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   MailedInvite: ['email'],
   MailInvitesResponse: ['invites'],
   PartLink: ['url'],
+  PieceLink: ['url'],
   PushDelivery: ['userId'],
   Report: ['reportId'],
   Session: ['sessionId'],

@@ -224,11 +224,25 @@ export interface PlaintextChunk {
   readonly fileBytes: number;
 }
 
+export interface UploadPieceLink {
+  readonly path: string;
+  readonly token: string;
+}
+
+export interface UploadPiece {
+  /** The position of the piece in its part. */
+  readonly offset: number;
+  readonly sha256: Uint8Array;
+  readonly bytes: Uint8Array;
+}
+
 /** The file operations of services/media. Access to a file is authorized here in the gateway, using the log. */
 export interface MediaPort extends MediaOperations {
   getImageUrl(mediaId: string): Promise<string>;
   readPlaintext(link: PlaintextLink, number: number): Promise<PlaintextChunk>;
   putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
+  checkPieceLink(link: UploadPieceLink): Promise<void>;
+  putPiece(link: UploadPieceLink, piece: UploadPiece): Promise<void>;
   setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]>;
 }

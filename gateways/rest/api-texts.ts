@@ -63,7 +63,7 @@ Emoji.GetImages: Returns the images of up to 8 custom emoji. Unknown names are o
 Emoji.Create: Adds a custom emoji. Retrying with the same name and image returns the same emoji.
 Emoji.Delete: Deletes a custom emoji, if it exists. Messages and reactions that use the emoji show its name instead.
 Media.Create: Starts a file upload. The response contains an upload URL for each part whose hash you provide (up to 100 parts). Retrying with the same \`requestId\` (a UUID) returns the same file.
-Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead.
+Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead. If you name no parts, the response has a link for uploading in pieces.
 Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
 Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
@@ -618,7 +618,12 @@ CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is infe
 CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
 PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.
 PartHash.sha256: The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
+Upload.pieces: The link for the first missing part, if the request named no parts. If it is absent, upload whole parts.
+PieceLink: \`PUT\` a part in pieces of 16 KiB to 1 MiB, in order, with these headers. Add each piece's \`offset\` in the part and its \`sha256\` to the URL's query.
+PieceLink.number: The part number.
+PieceLink.offset: How many bytes of the part have arrived.
 PartLink: \`PUT\` the part's bytes to the URL, with these headers.
+PartLink.pieces: Only for the export of an import job: the link for uploading the same part in pieces.
 OpenPartsRequest.parts: At most 100 parts.
 CompleteMediaRequest.sha256: If set, it must match the hash of the uploaded parts.
 GetMediaRequest.conversationId: The message that references the file, if known. If set, no other messages are searched.

@@ -85,6 +85,14 @@ export class FakeMedia implements MediaPort {
     return Promise.reject(new Error('the fake stores no contents'));
   }
 
+  checkPieceLink(): Promise<never> {
+    return Promise.reject(new Error('the fake issues no piece links'));
+  }
+
+  putPiece(): Promise<never> {
+    return this.checkPieceLink();
+  }
+
   setMediaSize(): Promise<void> {
     return Promise.resolve();
   }

@@ -48,6 +48,7 @@ import { AssistantRoutes } from '../routes/assistant-routes.ts';
 import type { AssistantSettings } from '../../services/team/assistant/contract.ts';
 import type { ExportCalls } from '../../services/import-export/export-calls.ts';
 import { ExportPages } from '../routes/export-pages.ts';
+import { PieceUploads } from '../routes/piece-uploads.ts';
 import { FilePages } from '../routes/file-pages.ts';
 import { openDirectoryStore } from '../../services/media/file-directory.ts';
 import { ImageLinks } from '../routes/image-links.ts';
@@ -311,7 +312,11 @@ export class HttpFrontend {
         : [new FilePages({ ...openDirectoryStore(files), admission, clock: REAL_CLOCK })]),
       ...(media === undefined
         ? []
-        : [new ImageLinks(media), new PlaintextFiles({ media, admission })]),
+        : [
+            new ImageLinks(media),
+            new PlaintextFiles({ media, admission }),
+            new PieceUploads({ media, admission }),
+          ]),
     ];
   }
 

@@ -57,6 +57,11 @@ describe('a bucket with incomplete permissions', function () {
     await once(server.close(), 'close');
   });
 
+  it('keeps no pieces if it cannot be listed', async () => {
+    const { pieces } = new S3Store(`http://k:s@${host}/denied`, Date.now);
+    assert.equal(await pieces.list('key'), undefined);
+  });
+
   it('distinguishes a rejection by STS from a rejection by the bucket', async () => {
     const url = `http://${host}/files?credentials=aws`;
     // After AccessDenied, the server stops checking the owner of the bucket.

@@ -1,6 +1,8 @@
 /** Starts the media service for uploaded files on the main thread, with the configured file store. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
+import { ignoreReason } from '../../core/errors.ts';
+import { DAY, MINUTE } from '../../core/units.ts';
 import type { Logger } from '../../core/observe.ts';
 import { AttachmentScans } from './attachment-scans.ts';
 import { DeletionScanner } from './deletion-scanner.ts';
@@ -28,6 +30,7 @@ import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { ProbedService } from '../../platform/outbound/probed-service.ts';
 import { OutageFilter } from './outage-filter.ts';
+import { UploadPieces } from './upload-pieces.ts';
 import { probeScanner } from './scanner-check.ts';
 
 interface MediaRuntimeOptions extends ServiceOptions {
@@ -41,6 +44,7 @@ interface MediaRuntimeOptions extends ServiceOptions {
 
 const SCANNER_PROBE_MS_MAX = 8_000;
 const COLLECT_MS = 60_000;
+const PIECE_SWEEP_MS = 60 * MINUTE;
 /** The pause between the batches of a backlog. */
 const BACKLOG_MS = 1_000;
 /** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
@@ -105,17 +109,24 @@ export class MediaRuntime {
       random,
       fetchPage: (url) => this.#previewFetcher.fetchPage(url),
     });
-    this.service = new Media({ ...shared, ...readers, uses, processing, cards, random });
+    const pieces = new UploadPieces({ ...shared, secret });
+    this.service = new Media({ ...shared, ...readers, pieces, uses, processing, cards, random });
     const periodic = { timers: REAL_TIMERS, log, everyMs: COLLECT_MS };
     const journal = broker.createEventSource(options.shards);
     const deletions = new DeletionScanner({ database, broker, journal });
     let hasMore = false;
+    let sweepMs = 0;
     const collect = async (job: Job): Promise<number | undefined> => {
       try {
         if (!hasMore) await deletions.scan(job);
       } finally {
         hasMore = false;
         hasMore = await uses.collect(this.#stopping.signal, () => job.recordProgress());
+      }
+      const nowMs = REAL_CLOCK.nowMs();
+      if (nowMs >= sweepMs) {
+        sweepMs = nowMs + PIECE_SWEEP_MS;
+        await files.pieces.removeOrphans(nowMs - DAY).catch(ignoreReason('BACKEND_UNAVAILABLE'));
       }
       return hasMore ? BACKLOG_MS : undefined;
     };

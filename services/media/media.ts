@@ -8,7 +8,13 @@ import type {
   MediaProblem,
   MessageLocation,
 } from '../../api/routines/media-operations.ts';
-import type { ListedMedia, PlaintextLink, PlaintextChunk } from '../../api/routines/ports.ts';
+import type {
+  ListedMedia,
+  PlaintextLink,
+  PlaintextChunk,
+  UploadPiece,
+  UploadPieceLink,
+} from '../../api/routines/ports.ts';
 import { badField } from '../../api/validation/field-errors.ts';
 import type { Clock, Random } from '../../core/clock.ts';
 import { sameBytes } from '../../core/bytes.ts';
@@ -52,6 +58,7 @@ import {
   type FileStore,
   type Part,
 } from './ports.ts';
+import type { UploadPieces } from './upload-pieces.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
 
 /** The methods that gateways call. IDs are strings, and owners are signed-in users. */
@@ -62,6 +69,7 @@ export type MediaReader = Pick<Media, 'readMedia' | 'readHeldMedia'>;
 export interface MediaOptions {
   readonly tables: MediaTables;
   readonly files: FileStore;
+  readonly pieces: UploadPieces;
   readonly uses: ReferenceTracker;
   readonly processing: Pick<MediaProcessing, 'poll' | 'waitFor'>;
   /** Undefined if the server has no virus scanner. */
@@ -347,8 +355,7 @@ export class Media {
     number: number,
     bytes: Uint8Array,
   ): Promise<void> {
-    const row = await this.#getOwnedRow(owner, mediaId);
-    if (row.state !== 'uploading') throw unknownMediaError();
+    const row = await this.#getOpenRow(owner, mediaId);
     const isFitting =
       number <= countParts(row.sizeBytes) && bytes.length <= getPartSize(row.sizeBytes, number);
     if (!isFitting) throw badField('sizeBytes', 'exceeds the declared size');
@@ -356,6 +363,26 @@ export class Media {
     const part = { number, sizeBytes: bytes.length, sha256 };
     await this.#hashes.record(row, [part]);
     await this.#options.files.put(toFileRef(row), part, bytes);
+  }
+
+  /** Rejects with TOKEN_INVALID or TOKEN_EXPIRED, so that a gateway can skip reading the piece. */
+  async checkPieceLink(link: UploadPieceLink): Promise<void> {
+    this.#options.pieces.verify(link);
+  }
+
+  /** Stores the next piece of a part, for a file or an import job. The link is the only authorization. */
+  async putPiece(link: UploadPieceLink, piece: UploadPiece): Promise<void> {
+    const { pieces } = this.#options;
+    const grant = pieces.verify(link);
+    const { media, number } = grant;
+    await pieces.append(
+      grant,
+      piece,
+      media && {
+        requireOpen: () => this.#getOpenRow(media.owner, media.mediaId),
+        storePart: (bytes) => this.putMediaPart(media.owner, media.mediaId, number, bytes),
+      },
+    );
   }
 
   /** Completes a file that is smaller than its declared size, and records its actual size. */
@@ -423,6 +450,12 @@ export class Media {
     return row;
   }
 
+  async #getOpenRow(owner: string, mediaId: string): Promise<MediaRow> {
+    const row = await this.#getOwnedRow(owner, mediaId);
+    if (row.state !== 'uploading') throw unknownMediaError();
+    return row;
+  }
+
   async #buildUpload(
     row: MediaRow,
     partHashes: readonly Plain<PartHash>[],
@@ -458,7 +491,12 @@ export class Media {
     const media = isOpen
       ? { ...toResource(row), receivedParts }
       : await this.#toResourceWithLinks(row);
-    return { media, partBytes: PART_BYTES, parts };
+    const upload = { media, partBytes: PART_BYTES, parts };
+    if (!isOpen || partHashes.length > 0) return upload;
+    const [number] = findMissingParts(sizeBytes, new Set(receivedParts));
+    if (number === undefined) return upload;
+    const grant = { file, number, media: { owner: row.uploaderId, mediaId: row.mediaId } };
+    return { ...upload, pieces: await this.#options.pieces.createLink(grant, isNew) };
   }
 
   async #toResourceWithLinks(row: MediaRow): Promise<Fields<MediaResource>> {

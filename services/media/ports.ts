@@ -1,6 +1,6 @@
 /** The media service's dependencies: file storage, tables and message contents. */
 
-/** A separately uploaded piece of a file. Every part except the last has a size of PART_BYTES. */
+/** A separately uploaded section of a file. Every part except the last has a size of PART_BYTES. */
 export interface Part {
   /** Starts at 1. */
   readonly number: number;
@@ -41,8 +41,29 @@ export interface ByteRange {
   readonly until: number;
 }
 
+export interface StoredPiece {
+  /** The offset of the piece's first byte in the file. */
+  readonly position: number;
+  readonly sizeBytes: number;
+}
+
+/** Temporary storage for a part that arrives in pieces. Finishing or removing a file also removes its pieces. */
+export interface PieceStore {
+  /** Returns undefined if the store cannot be listed. */
+  list(key: string): Promise<readonly StoredPiece[] | undefined>;
+  /** Atomically replaces any piece at this position. */
+  put(key: string, position: number, bytes: Uint8Array): Promise<void>;
+  /** Returns undefined if the piece is missing or damaged. */
+  read(key: string, position: number): Promise<Uint8Array | undefined>;
+  /** Idempotent. */
+  remove(key: string, position: number): Promise<void>;
+  /** Removes the older pieces that have outlived their upload, which a crash or an older node can cause. */
+  removeOrphans(beforeMs: number): Promise<void>;
+}
+
 /** File storage: a local directory or a bucket. */
 export interface FileStore {
+  readonly pieces: PieceStore;
   /** Starts an upload and returns its `uploadId`. */
   begin(key: string): Promise<string>;
   /** Returns false if the store does not verify or list the hashes of this upload's parts. */
@@ -86,6 +107,10 @@ const MIB = 1024 * 1024;
 const SEAL_BYTES = 16;
 /** The size of eight client-encrypted chunks, so that a client can re-encrypt one part independently of the others. */
 export const PART_BYTES: number = 8 * (MIB + SEAL_BYTES);
+/** nginx accepts a body of this size by default. */
+export const PIECE_BYTES_MAX: number = MIB;
+/** Limits the number of pieces in a part. A part's last piece can be smaller. */
+export const PIECE_BYTES_MIN: number = 16 * 1024;
 
 export function countParts(sizeBytes: number): number {
   return Math.max(1, Math.ceil(sizeBytes / PART_BYTES));

@@ -19,7 +19,15 @@ export class StoreHealth extends ProbedService {
     this.#hangWatch = timers.every(PROBE_MS, () => {
       if (store.isHung === true) void this.check();
     });
+    const { pieces } = store;
     this.files = {
+      pieces: {
+        list: (key) => this.#call(() => pieces.list(key)),
+        put: (key, position, bytes) => this.#call(() => pieces.put(key, position, bytes)),
+        read: (key, position) => this.#call(() => pieces.read(key, position)),
+        remove: (key, position) => this.#call(() => pieces.remove(key, position)),
+        removeOrphans: (beforeMs) => this.#call(() => pieces.removeOrphans(beforeMs)),
+      },
       verifiesHashes: store.verifiesHashes.bind(store),
       limitLinkExpiry: store.limitLinkExpiry.bind(store),
       createPartLink: store.createPartLink.bind(store),

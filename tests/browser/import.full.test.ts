@@ -92,20 +92,26 @@ describe('importing in the console', function () {
   });
 
   it('retries a lost part, explains a proxy’s limit, and continues the upload after a reload', async () => {
-    const sent: string[] = [];
-    await page.route('**/v1/files/import-*/*', (route) => {
-      sent.push(new URL(route.request().url()).pathname.slice(-1));
+    let sent: string[] = [];
+    let isLimited = true;
+    await page.route('**/v1/files/import-*/**', (route) => {
+      const { pathname, searchParams } = new URL(route.request().url());
+      const request = `${pathname.split('/')[4]} at ${searchParams.get('offset') ?? 0}`;
+      sent.push(request);
       if (sent.length === 1) return route.abort();
-      return sent.length === 3 ? route.fulfill({ status: 413 }) : route.continue();
+      const isRejected = isLimited && request.startsWith('2');
+      return isRejected ? route.fulfill({ status: 413 }) : route.continue();
     });
     await chooseFile('Northwind Slack export.zip', zip);
     await page.getByText('Allow request bodies of 9 MB').waitFor();
     await checkScreen('upload');
+    assert.deepEqual(sent.slice(0, 3), ['1 at 0', '1 at 0', '1 at 65536']);
+    [sent, isLimited] = [[], false];
     await page.goto('/admin/import');
     await waitForHeading('Continue the upload');
     await chooseFile('Northwind Slack export.zip', zip);
     await waitForHeading('Ready to import');
-    assert.deepEqual(sent, ['1', '1', '2', '2']);
+    assert.deepEqual([...new Set(sent.map((request) => request[0]))], ['2']);
   });
 
   it('shows the dry run, and requires a decision about existing usernames', async () => {

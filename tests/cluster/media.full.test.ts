@@ -5,7 +5,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient, createRandomBytes } from '../system/media-client.ts';
+import {
+  type Json,
+  MediaClient,
+  type PieceLink,
+  createRandomBytes,
+} from '../system/media-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 const MIB = 1024 * 1024;
@@ -13,6 +18,23 @@ const MIB = 1024 * 1024;
 describe('files in a cluster', () => {
   let cluster: ClusterProcess;
   useSharedCluster((started) => (cluster = started));
+
+  it('arrive in pieces that each reach another node', async () => {
+    const ana = await MediaClient.signUp(cluster, 'piece-uploader');
+    const bytes = createRandomBytes(cluster.nodes.length * 100_000);
+    const request = { mimeType: 'application/octet-stream', sizeBytes: bytes.length };
+    const { media, pieces } = await ana.requestOk('POST /v1/media', request);
+    for (const [i, node] of cluster.nodes.entries()) {
+      const piece = bytes.subarray(i * 100_000, (i + 1) * 100_000);
+      assert.equal(
+        await ana.withServer(node).putPiece(pieces as PieceLink, i * 100_000, piece),
+        204,
+      );
+    }
+    const path = `/v1/media/${String((media as Json)['mediaId'])}`;
+    const { url } = await ana.requestOk(`POST ${path}:complete`, {});
+    assert.ok((await ana.download(url)).equals(bytes));
+  });
 
   it('can be read on a node other than the one that received them, even if that node is gone', async () => {
     const [first, second, third] = cluster.nodes;

@@ -43,7 +43,7 @@ import {
   WRITTEN_BYTES,
 } from '../../services/media/adapters/part-file.ts';
 import { ENCODED_PIXELS_MAX, PIXELS_MAX } from '../../services/media/image-renditions.ts';
-import { PART_BYTES } from '../../services/media/ports.ts';
+import { PART_BYTES, PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '../../services/media/ports.ts';
 import { BLOCK_BYTES_MAX, BLOCK_ROWS_MAX } from '../../storage-engine/block.ts';
 import { SPACE_BYTES } from '../../storage-engine/envelope.ts';
 import { WRITE_BYTES } from '../../storage-engine/log-engines/remote-log-engine.ts';
@@ -123,6 +123,8 @@ export const THRESHOLDS: readonly Threshold[] = [
   [READ_BLOCKS * BLOCK_BYTES, 'A download takes several reads', 'file'],
   [WRITTEN_BYTES, 'An upload takes several writes', 'file'],
   [(PART_BYTES / ENCRYPTED_CHUNK_BYTES) * CHUNK_BYTES, 'An encrypted upload has several parts', 'file'],
+  [PIECE_BYTES_MIN, 'An upload can have pieces', { file: 'tests/system/upload-pieces-contract.ts', title: 'damaged, tiny, too large' }],
+  [PIECE_BYTES_MAX, 'A part takes several pieces', { file: 'tests/system/upload-pieces-contract.ts', title: 'get the hash of a file in whole parts' }],
   [ENCODED_PIXELS_MAX, 'An image is not re-encoded', { file: 'tests/video/videos.full.test.ts', title: 'a 99-megapixel photo' }],
   [PIXELS_MAX, 'An image becomes a plain file', { file: 'tests/video/videos.full.test.ts', title: 'exceed the limit of 100 megapixels' }],
 

@@ -1,4 +1,4 @@
-// @requires nginx caddy openssl
+// @requires nginx caddy openssl traefik
 // @covers gateways/http core/client-addresses docs/install/tls-and-proxies
 /**
  * Runs the proxy examples from docs/install/tls-and-proxies.md in front of a real server. The examples are used
@@ -6,6 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -17,7 +18,8 @@ import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
+import { assertDelivered, connectSender, signUpSender } from '../system/file-sender.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const MANUAL = fileURLToPath(new URL('../../docs/install/tls-and-proxies.md', import.meta.url));
@@ -73,6 +75,44 @@ describe('a proxy configured as in the manual', () => {
       stdio: 'ignore',
     });
     await assertProxyWorks(port);
+  });
+
+  it('Traefik: users connect and upload files, and metrics stay private', async () => {
+    const port = await findFreePort();
+    const file = join(server.root, 'traefik.yml');
+    writeFileSync(file, behind(readExample('yaml')));
+    const flags = [
+      `--entryPoints.websecure.address=127.0.0.1:${port}`,
+      `--providers.file.filename=${file}`,
+      '--global.checkNewVersion=false',
+    ];
+    proxy = spawn('traefik', flags, { stdio: 'ignore' });
+    const target = { host: '127.0.0.1', port, rejectUnauthorized: false };
+    await waitForSuccess(async () => {
+      const { status } = await send({ ...target, path: '/v1/meta', headers: { host: NAME } });
+      assert.equal(status, 200);
+    });
+    await assertProxyWorks(port);
+  });
+
+  it('nginx with its default body limit passes the SDK’s uploads', async () => {
+    const port = await findFreePort();
+    const example = behind(readExample('nginx'))
+      .replace('listen 443 ssl;', `listen 127.0.0.1:${port};`)
+      .replace(/client_max_body_size .*;/, '');
+    const file = join(server.root, 'nginx.conf');
+    writeFileSync(
+      file,
+      `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; client_body_buffer_size 16m; ${example} }`,
+    );
+    proxy = spawn('nginx', ['-c', file], { stdio: 'ignore' });
+    const url = `http://127.0.0.1:${port}`;
+    await waitForSuccess(async () => (await fetch(`${url}/v1/meta`)).json());
+    const user = await signUpSender(server.url);
+    const sender = await connectSender(user, url);
+    const bytes = randomBytes(9e6);
+    await sender.send(bytes).finally(() => sender.client.stop());
+    await assertDelivered(user, server.url, bytes);
   });
 
   function behind(example: string): string {

@@ -16,7 +16,7 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
   'Push subscription': 'DevicePush.token',
   'Export link': 'services/import-export/export-links.ts#1',
   'Download link': 'Media.url Media.plaintext_url Rendition.url services/media/file-directory.ts#1',
-  'Upload link': 'PartLink.url',
+  'Upload link': 'PartLink.url PieceLink.url',
   'Device keys': 'VaultEntry.sealed PutVaultRequest.sealed',
   Password: `SignUpRequest.password LogInRequest.password ChangePasswordRequest.old_password
     ChangePasswordRequest.new_password ResetPasswordRequest.password ResetPasswordRequest.new_password

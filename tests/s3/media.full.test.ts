@@ -1,5 +1,5 @@
 // @requires minio openssl seaweedfs
-// @covers services/media/adapters
+// @covers services/media/adapters services/media/upload-pieces
 /**
  * Tests file storage in an S3-compatible store. Clients upload and download directly, using URLs that the store itself
  * verifies.
@@ -22,6 +22,7 @@ import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient, sha256, createRandomBytes } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
+import { testUploadPieces } from '../system/upload-pieces-contract.ts';
 import { S3UnderTest, type S3Product } from './s3-under-test.ts';
 
 const MIB = 1024 * 1024;
@@ -125,6 +126,21 @@ function testFiles(product: S3Product): void {
       (await ana.putPart(part, createRandomBytes(2000), 2000)) >= 400,
       'more than was announced',
     );
+  });
+
+  testUploadPieces(
+    () => server,
+    async () => (await store.listKeys()).filter((key) => key.startsWith('pieces/')).length,
+  );
+
+  it('removes old pieces that no upload has cleaned up', async () => {
+    const { pieces } = new S3Store(store.url, Date.now);
+    await pieces.put('orphan', 7, createRandomBytes(10));
+    await pieces.removeOrphans(Date.now() - 3_600_000);
+    assert.deepEqual(await pieces.list('orphan'), [{ position: 7, sizeBytes: 10 }]);
+    await pieces.removeOrphans(Date.now() + 3_600_000);
+    assert.deepEqual(await pieces.list('orphan'), []);
+    assert.equal(await pieces.read('orphan', 7), undefined);
   });
 
   it('rejects tampered links', async () => {

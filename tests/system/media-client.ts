@@ -17,6 +17,10 @@ interface PartLink {
   readonly headers?: readonly { readonly name: string; readonly value?: string }[];
 }
 
+export interface PieceLink extends PartLink {
+  readonly offset?: number;
+}
+
 export interface OpenUpload {
   readonly mediaId: string;
   readonly partBytes: number;
@@ -96,6 +100,16 @@ export class MediaClient {
     });
     await answer.arrayBuffer();
     return answer.status;
+  }
+
+  putPiece(
+    link: PieceLink,
+    offset: number,
+    piece: Uint8Array,
+    hash: Buffer = sha256(piece),
+  ): Promise<number> {
+    const url = `${link.url}?offset=${offset}&sha256=${hash.toString('base64url')}`;
+    return this.putPart({ ...link, number: 1, url }, piece, piece.length);
   }
 
   /** Uploads a file the way a client would, and returns its ID. */

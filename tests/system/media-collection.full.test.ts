@@ -18,6 +18,7 @@ import { toUuid } from '../../platform/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
+import { UploadPieces } from '../../services/media/upload-pieces.ts';
 import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import { GROUP_IMAGE, MediaTables, type MediaClaim } from '../../services/media/media-tables.ts';
 import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
@@ -94,7 +95,16 @@ describe('unreferenced files (R033)', () => {
     const processing = { poll: () => undefined, waitFor: () => Promise.resolve() };
     const cards = { create: () => Promise.resolve(undefined) };
     const readers = { scans: undefined, plaintext: new PlaintextLinks({ ...parts, secret: key }) };
-    media = new Media({ ...parts, ...readers, uses, processing, cards, random: REAL_RANDOM });
+    const pieces = new UploadPieces({ ...parts, secret: key });
+    media = new Media({
+      ...parts,
+      ...readers,
+      pieces,
+      uses,
+      processing,
+      cards,
+      random: REAL_RANDOM,
+    });
   });
 
   async function upload(

@@ -11,6 +11,7 @@ import {
   type OpenUpload,
 } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
+import { testUploadPieces } from './upload-pieces-contract.ts';
 
 const MIB = 1024 * 1024;
 
@@ -37,6 +38,14 @@ describe('files that users send (R060, R062-R066, R070)', () => {
     cyd = await MediaClient.signUp(server, 'cyd');
   });
   after(() => server.remove());
+
+  testUploadPieces(
+    () => server,
+    () =>
+      readdirSync(join(server.dataDir, 'media'), { recursive: true, encoding: 'utf8' }).filter(
+        (name) => name.includes('.part.at'),
+      ).length,
+  );
 
   it('resume a multipart upload after a disconnect without resending any part (case 59)', async () => {
     const bytes = createRandomBytes(20 * MIB);

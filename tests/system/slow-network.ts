@@ -10,6 +10,11 @@ export class SlowNetwork {
   url = '';
   bytesPerMs: number = Infinity;
   roundTripMs = 0;
+  /** The bytes that have crossed the link from clients. */
+  sentBytes = 0;
+  /** Closes every connection each time that clients have sent this much. */
+  disconnectEveryBytes: number = Infinity;
+  disconnects = 0;
   readonly #sockets = new Set<Socket>();
   readonly #vanished = new WeakSet<Socket>();
   #server: Server | undefined;
@@ -18,7 +23,7 @@ export class SlowNetwork {
     const [up, down] = [{ freeMs: 0 }, { freeMs: 0 }];
     this.#server = createServer({ noDelay: true }, (client) => {
       const server = connect(Number(new URL(target).port), '127.0.0.1').setNoDelay();
-      this.#relay(client, server, up);
+      this.#relay(client, server, up, (bytes) => this.#countSent(bytes));
       this.#relay(server, client, down);
     });
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
@@ -36,7 +41,19 @@ export class SlowNetwork {
     this.#server?.close();
   }
 
-  #relay(from: Socket, to: Socket, link: { freeMs: number }): void {
+  #countSent(bytes: number): void {
+    this.sentBytes += bytes;
+    if (this.sentBytes < (this.disconnects + 1) * this.disconnectEveryBytes) return;
+    this.disconnects++;
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #relay(
+    from: Socket,
+    to: Socket,
+    link: { freeMs: number },
+    count?: (bytes: number) => void,
+  ): void {
     const queue: Buffer[] = [];
     let unsent = Buffer.alloc(0);
     const transmit = (): void => {
@@ -52,7 +69,9 @@ export class SlowNetwork {
       }
     };
     const deliver = (): void => {
-      to.write(queue.shift() ?? '');
+      const packet = queue.shift() ?? '';
+      to.write(packet);
+      count?.(packet.length);
       transmit();
     };
     this.#sockets.add(from);

@@ -119,6 +119,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     'install shellcheck from conda-forge',
   ),
   tinyproxy: createProgramRequirement('tinyproxy -v', 'apt-get install tinyproxy-bin'),
+  traefik: createProgramRequirement('traefik version', 'install traefik from conda-forge'),
   uws: {
     isMet: () =>
       process.env['UWS_GLIBC'] === undefined

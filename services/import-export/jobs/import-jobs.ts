@@ -17,6 +17,7 @@ import {
   type FileStore,
   type Part,
 } from '../../media/ports.ts';
+import type { UploadPieces } from '../../media/upload-pieces.ts';
 import type { Job, JobChoices, JobDetails, JobHost, JobReview, JobState } from './contract.ts';
 import type { JobRunner } from './job-runner.ts';
 import { toArchiveKey, type JobTable } from './job-table.ts';
@@ -30,6 +31,7 @@ interface ImportJobsOptions extends Pick<JobHost, 'requireSpace'> {
   readonly table: JobTable;
   readonly runner: Pick<JobRunner, 'wake'>;
   readonly files: FileStore;
+  readonly pieces: Pick<UploadPieces, 'createLink'>;
   /** Returns '' if there is no such user or address. */
   readonly findEmail: (username: string) => Promise<string>;
   readonly clock: Clock;
@@ -85,7 +87,7 @@ export class ImportJobs implements ImportJobHandlers {
   };
 
   readonly createImportPartLink: ImportJobHandlers['createImportPartLink'] = async (request) => {
-    const { table, files, clock } = this.#options;
+    const { table, files, pieces, clock } = this.#options;
     const { number, sha256 } = request;
     const job = await this.#require(request.jobId, 'uploading');
     const count = countParts(job.file.sizeBytes);
@@ -102,6 +104,12 @@ export class ImportJobs implements ImportJobHandlers {
       number,
       url,
       headers: Object.entries(headers).map(([name, value]) => ({ name, value })),
+      // The hash keeps out the pieces of another export of the same size.
+      pieces: await pieces.createLink({
+        file: job.file,
+        number,
+        sha256: Buffer.from(sha256).toString('base64'),
+      }),
     };
   };
 

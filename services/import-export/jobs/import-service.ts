@@ -6,6 +6,7 @@ import type { JobHost, ForkImport } from './contract.ts';
 import { ImportJobs } from './import-jobs.ts';
 import { JobRunner } from './job-runner.ts';
 import { DUE_JOB, JobTable } from './job-table.ts';
+import { UploadPieces } from '../../media/upload-pieces.ts';
 import { FileDisk } from '../../media/file-disk.ts';
 import { stopIdleLauncher } from '../../../platform/system/launcher-client.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
@@ -71,7 +72,8 @@ export class ImportService extends ImportJobs {
       const user = await administration.user(username).catch(() => undefined);
       return user === undefined ? '' : (await administration.signIn.getMethods(user.userId)).email;
     };
-    super({ ...shared, runner, requireSpace, findEmail });
+    const pieces = new UploadPieces({ ...shared, secret });
+    super({ ...shared, pieces, runner, requireSpace, findEmail });
     this.jobs = [runner];
   }
 

@@ -5,14 +5,16 @@
  *
  * - <key>.<part>: a part of a completed file
  * - <key>.<part>.part: a part of an upload
+ * - <key>.0.part.at<position>: a piece of a part that is still arriving
  * - <key>.0.part: exists while the upload is open, because URLs may outlive the upload
  */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { getErrorCode, ParleyError } from '../../../core/errors.ts';
+import { getErrorCode, ignoreReason, ParleyError } from '../../../core/errors.ts';
 import {
   OWNER_MARKER,
   PART_BYTES,
+  PIECE_BYTES_MIN,
   getPartSize,
   countParts,
   type ByteRange,
@@ -20,10 +22,12 @@ import {
   type ProbedStore,
   type Part,
   type PartLink,
+  type PieceStore,
   type ServeOptions,
+  type StoredPiece,
 } from '../ports.ts';
 import type { SignedLinks } from '../signed-links.ts';
-import { readPartInfo, readPart, writePart, type PartTarget } from './part-file.ts';
+import { decodePart, readPartInfo, readPart, writePart, type PartTarget } from './part-file.ts';
 import { FileDisk } from '../file-disk.ts';
 import { Drive, type DriveFile } from '../../../platform/system/drives.ts';
 
@@ -48,6 +52,22 @@ export class DirectoryStore implements ProbedStore {
   readonly #secret: Uint8Array;
   readonly #links: SignedLinks;
   readonly #disk: FileDisk | undefined;
+  readonly pieces: PieceStore = {
+    list: (key) => this.#listPieces(key),
+    put: (key, position, bytes) => {
+      const sha256 = createHash('sha256').update(bytes).digest();
+      const path = this.#getPiecePath(key, position);
+      return this.#writeFile(key, path, { sizeBytes: bytes.length, sha256 }, [bytes]);
+    },
+    read: (key, position) =>
+      this.#drive
+        .readFile(this.#getPiecePath(key, position))
+        .then((file) => Buffer.concat([...decodePart(this.#secret, file)]), ignoreMissing)
+        .catch(ignoreReason('CORRUPT_ENTRY')),
+    remove: (key, position) => this.#drive.rm(this.#getPiecePath(key, position)),
+    // Every version removes a file by its prefix, which includes its pieces.
+    removeOrphans: () => Promise.resolve(),
+  };
 
   constructor({ directory, secret, links, freePercentMin }: DirectoryStoreOptions) {
     this.#directory = directory;
@@ -113,6 +133,16 @@ export class DirectoryStore implements ProbedStore {
     body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<void> {
     const path = this.#getUploadPath(key, part.number);
+    await this.#writeFile(key, path, part, body);
+    await this.#drive.syncDirectory(dirname(path));
+  }
+
+  async #writeFile(
+    key: string,
+    path: string,
+    part: Omit<Part, 'number'>,
+    body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  ): Promise<void> {
     await this.#requireOpenUpload(key);
     const unfinished = `${path}.${randomBytes(6).toString('hex')}`;
     const file = await this.#drive.open(unfinished, 'wx').catch(throwStorageError);
@@ -132,7 +162,26 @@ export class DirectoryStore implements ProbedStore {
       await this.#drive.rm(unfinished).catch(() => undefined);
       throw error;
     }
-    await this.#drive.syncDirectory(dirname(path));
+  }
+
+  async #listPieces(key: string): Promise<readonly StoredPiece[]> {
+    const pieces: StoredPiece[] = [];
+    for (const position of await this.#listPiecePositions(key)) {
+      const file = await this.#openIfExists(this.#getPiecePath(key, position));
+      const head = file && (await closeAfter(file, readPartInfo(file)));
+      if (head !== undefined) pieces.push({ position, sizeBytes: head.sizeBytes });
+    }
+    return pieces;
+  }
+
+  async #listPiecePositions(key: string): Promise<readonly number[]> {
+    const path = this.#getPiecePath(key, 0);
+    const prefix = basename(path).slice(0, -1);
+    const entries = await this.#drive.readdir(dirname(path)).catch(ignoreMissing);
+    return (entries ?? [])
+      .map(({ name }) => (name.startsWith(prefix) ? name.slice(prefix.length) : ''))
+      .filter((position) => /^\d+$/.test(position))
+      .map(Number);
   }
 
   async listParts({ key, sizeBytes }: FileRef): Promise<readonly Part[]> {
@@ -157,6 +206,9 @@ export class DirectoryStore implements ProbedStore {
     // A file can be shorter than declared, and no quota would count a part beyond its end.
     for (let number = parts.length + 1; number <= countParts(sizeBytes); number++)
       await this.#drive.rm(this.#getUploadPath(key, number));
+    if (sizeBytes > PIECE_BYTES_MIN)
+      for (const position of await this.#listPiecePositions(key))
+        await this.pieces.remove(key, position);
     await this.#drive.syncDirectory(dirname(this.#getPath(key, 1)));
   }
 
@@ -258,6 +310,10 @@ export class DirectoryStore implements ProbedStore {
 
   #openIfExists(path: string): Promise<DriveFile | undefined> {
     return this.#drive.open(path, 'r').catch(ignoreMissing);
+  }
+
+  #getPiecePath(key: string, position: number): string {
+    return `${this.#getUploadPath(key, 0)}.at${position}`;
   }
 
   #getUploadPath(key: string, number: number): string {

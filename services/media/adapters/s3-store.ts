@@ -1,10 +1,11 @@
 /**
  * Stores files in an S3 bucket. Clients upload parts and download files using presigned URLs. If the store supports
  * SHA-256 checksums on parts, each upload URL requires the part's hash. We probe for checksum support before the first
- * upload.
+ * upload. The pieces of a part are temporary objects named `pieces/<key>.<position>`.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import {
   AbortMultipartUploadCommand,
   CompleteMultipartUploadCommand,
@@ -12,11 +13,13 @@ import {
   DeleteObjectCommand,
   GetObjectCommand,
   HeadObjectCommand,
+  ListObjectsV2Command,
   ListPartsCommand,
   PutObjectCommand,
   type S3Client,
   S3ServiceException,
   UploadPartCommand,
+  type _Object as StoredObject,
   type Part as StoredPart,
   type UploadPartCommandInput,
 } from '@aws-sdk/client-s3';
@@ -27,6 +30,7 @@ import { formatDisposition } from '../disposition.ts';
 import {
   LINK_TTL_MS,
   OWNER_MARKER,
+  PIECE_BYTES_MIN,
   getPartSize,
   countParts,
   type ByteRange,
@@ -34,6 +38,7 @@ import {
   type ProbedStore,
   type Part,
   type PartLink,
+  type PieceStore,
   type ServeOptions,
 } from '../ports.ts';
 import { ProxyError } from '../../../core/diagnosis.ts';
@@ -51,6 +56,7 @@ export interface S3StoreOptions {
 const CHECKSUM = 'x-amz-checksum-sha256';
 /** The ID prefix that marks an upload as not using checksums, so that all nodes handle the rest of the upload the same way. */
 const UNCHECKED = 'unchecked:';
+const PIECES = 'pieces/';
 const DEADLINE_MS = 20_000;
 /** Allows for the library's three attempts and the pauses between them. */
 const DEADLINES_PER_CALL = 4;
@@ -64,6 +70,23 @@ export class S3Store implements ProbedStore {
   readonly #deadlineMs: number;
   #hasChecksums: Promise<boolean> | undefined;
   #isVersioned = false;
+  readonly pieces: PieceStore = {
+    list: async (key) => {
+      const prefix = toPieceKey(key, '');
+      return (await this.#listObjects(prefix))?.map(({ Key = '', Size = 0 }) => ({
+        position: Number(Key.slice(prefix.length)),
+        sizeBytes: Size,
+      }));
+    },
+    put: (key, position, bytes) => this.#putObject(toPieceKey(key, position), bytes),
+    read: (key, position) =>
+      buffer(this.read({ key: toPieceKey(key, position) })).catch(ignoreMissing),
+    remove: (key, position) => this.#deleteObject(toPieceKey(key, position)),
+    removeOrphans: async (beforeMs) => {
+      for (const { Key = '', LastModified } of (await this.#listObjects(PIECES)) ?? [])
+        if (Number(LastModified) < beforeMs) await this.#deleteObject(Key);
+    },
+  };
 
   /** `url` has the form of PARLEY_MEDIA_S3_URL. */
   constructor(url: string, nowMs: () => number, options: S3StoreOptions = {}) {
@@ -168,6 +191,14 @@ export class S3Store implements ProbedStore {
   }
 
   async finish(file: FileRef): Promise<void> {
+    // A piece that cannot be removed now is removed as an orphan.
+    await Promise.all([
+      this.#completeUpload(file),
+      this.#removePieces(file).catch(() => undefined),
+    ]);
+  }
+
+  async #completeUpload(file: FileRef): Promise<void> {
     const stored = await this.#getStoredParts(file);
     if (stored === 'finished') return;
     const Parts = stored.map(({ PartNumber, ETag, ChecksumSHA256 }) => ({
@@ -200,7 +231,7 @@ export class S3Store implements ProbedStore {
     return getSignedUrl(this.#client, command, { signingDate, expiresIn: LINK_TTL_MS / 1000 });
   }
 
-  async *read({ key }: FileRef, range?: ByteRange): AsyncGenerator<Uint8Array> {
+  async *read({ key }: Pick<FileRef, 'key'>, range?: ByteRange): AsyncGenerator<Uint8Array> {
     const Range = range === undefined ? undefined : `bytes=${range.from}-${range.until - 1}`;
     const command = new GetObjectCommand({ ...this.#toObjectParams(key), Range });
     const { Body } = await this.#call(() => this.#client.send(command));
@@ -223,8 +254,33 @@ export class S3Store implements ProbedStore {
   }
 
   async remove(file: FileRef): Promise<void> {
-    if (file.uploadId !== '') await this.#abort(file);
-    const command = new DeleteObjectCommand(this.#toObjectParams(file.key));
+    if (file.uploadId !== '') {
+      await this.#abort(file);
+      await this.#removePieces(file);
+    }
+    await this.#deleteObject(file.key);
+  }
+
+  async #removePieces({ key, sizeBytes }: FileRef): Promise<void> {
+    if (sizeBytes <= PIECE_BYTES_MIN) return;
+    for (const { position } of (await this.pieces.list(key)) ?? [])
+      await this.pieces.remove(key, position);
+  }
+
+  /** Returns up to 1,000 objects, which is more than the pieces of a part, or undefined if listing is forbidden. */
+  async #listObjects(Prefix: string): Promise<readonly StoredObject[] | undefined> {
+    const command = new ListObjectsV2Command({ Bucket: this.#bucket, Prefix });
+    try {
+      return (await this.#call((options) => this.#client.send(command, options))).Contents ?? [];
+    } catch (error) {
+      const cause = error instanceof ParleyError ? error.cause : undefined;
+      if (cause instanceof Error && cause.name === 'AccessDenied') return undefined;
+      throw error;
+    }
+  }
+
+  async #deleteObject(key: string): Promise<void> {
+    const command = new DeleteObjectCommand(this.#toObjectParams(key));
     const deleted = await this.#call((options) => this.#client.send(command, options)).catch(
       ignoreMissing,
     );
@@ -247,13 +303,13 @@ export class S3Store implements ProbedStore {
     ).catch(ignoreMissing);
   }
 
-  async writeMarker(text: string): Promise<void> {
-    const ContentMD5 = createHash('md5').update(text).digest('base64');
-    const command = new PutObjectCommand({
-      ...this.#toObjectParams(OWNER_MARKER),
-      Body: text,
-      ContentMD5,
-    });
+  writeMarker(text: string): Promise<void> {
+    return this.#putObject(OWNER_MARKER, text);
+  }
+
+  async #putObject(key: string, Body: string | Uint8Array): Promise<void> {
+    const ContentMD5 = createHash('md5').update(Body).digest('base64');
+    const command = new PutObjectCommand({ ...this.#toObjectParams(key), Body, ContentMD5 });
     await this.#call((options) => this.#client.send(command, options));
   }
 
@@ -365,6 +421,10 @@ export class S3Store implements ProbedStore {
       throw toStoreError(abortSignal.aborted ? abortSignal.reason : cause);
     }
   }
+}
+
+function toPieceKey(key: string, position: number | ''): string {
+  return `${PIECES}${key}.${position}`;
 }
 
 function toStoreError(cause: unknown): ParleyError {

@@ -64,6 +64,7 @@ export function discardFileWrites(store: FileStore): FileStore {
   const discard = (): Promise<void> => Promise.resolve();
   return {
     ...{ put: discard, finish: discard, remove: discard, writeMarker: discard },
+    pieces: { ...store.pieces, put: discard, remove: discard, removeOrphans: discard },
     begin: () => Promise.resolve(''),
     createPartLink: () => Promise.reject(new Error('a dry run accepts no uploads')),
     verifiesHashes: (file) => store.verifiesHashes(file),

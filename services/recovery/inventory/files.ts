@@ -48,7 +48,7 @@ export const REQUIRED_FOLDERS: Readonly<Record<string, RegExp>> = {
 /** The areas of a file store, by path in its directory or key in its bucket. */
 export const FILE_AREAS: Readonly<
   Record<
-    'imports' | 'files' | 'uploads' | 'snapshots' | 'owner',
+    'imports' | 'files' | 'uploads' | 'pieces' | 'snapshots' | 'owner',
     { readonly kind: StateKind; readonly path: RegExp }
   >
 > = {
@@ -56,7 +56,9 @@ export const FILE_AREAS: Readonly<
   imports: { kind: 'temporary', path: /^(\w\w\/)?import-[\da-f-]{36}(\.\d+)?$/ },
   /** Originals and renditions. `listRecordedFiles` lists them. */
   files: { kind: 'durable', path: /^(\w\w\/)?([\w-]+-)?[\da-f-]{36}(\.\d+)?$/ },
-  uploads: { kind: 'temporary', path: /^\w\w\/[\w-]+\.\d+\.part(\.\w+)?$/ },
+  uploads: { kind: 'temporary', path: /^\w\w\/[\w-]+\.\d+\.part(\.\w+)*$/ },
+  /** In a directory, the pieces of an upload belong to `uploads`. */
+  pieces: { kind: 'temporary', path: /^pieces\// },
   /** A log engine is trimmed up to these snapshots, so a migration moves them. A backup holds the brokers' state instead. */
   snapshots: { kind: 'derived', path: /^snapshots\// },
   owner: { kind: 'temporary', path: new RegExp(`^${OWNER_MARKER}`) },

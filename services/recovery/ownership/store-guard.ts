@@ -86,6 +86,7 @@ export class StoreGuard {
       files && {
         begin: (key) => this.#checkFiles().then(() => files.begin(key)),
         remove: (file) => this.#checkFiles().then(() => files.remove(file)),
+        pieces: files.pieces,
         verifiesHashes: files.verifiesHashes.bind(files),
         limitLinkExpiry: files.limitLinkExpiry.bind(files),
         createPartLink: files.createPartLink.bind(files),

@@ -6,6 +6,9 @@ export interface StoredFile extends OutgoingFile {
   readonly requestId: string;
   /** The encryption key. If absent, the file is uploaded unencrypted. */
   readonly key?: Uint8Array<ArrayBuffer>;
+  /** Like `requestId` and `key`, for the thumbnail. The key is in Base64. */
+  readonly thumbnailRequestId?: string;
+  readonly thumbnailKey?: string;
 }
 
 /** Values, including files, are copied with the platform's structured clone. */

@@ -18,7 +18,7 @@ interface StoredFile {
   isWhole: boolean;
 }
 
-/** A fake server that stores parts like the real server and can drop a connection. */
+/** A fake server that stores whole parts like the real server and can drop a connection. */
 class FakeMediaServer {
   readonly files = new Map<string, StoredFile>();
   readonly puts: number[] = [];
@@ -154,6 +154,69 @@ describe('message attachments', () => {
       assert.equal(file.type, 'image/png');
       assert.ok(Buffer.from(await file.arrayBuffer()).equals(bytes));
     }
+  });
+
+  it('carry a thumbnail, which has its own key exactly when the original has one', async () => {
+    const server = new FakeMediaServer();
+    const blob = new Blob(['small'], { type: 'image/jpeg' });
+    const thumbnail = { blob, width: 2, height: 1 };
+    for (const [plain, mustEncrypt] of [
+      [false, false],
+      [true, false],
+      [true, true],
+    ] as const) {
+      const store = memoryFiles();
+      createClient(server, store).transfers.keep('key', [
+        createImage(new Uint8Array(10), { plain, thumbnail }),
+      ]);
+      const [photo] = await new Promise<readonly Attachment[]>((done, failed) =>
+        createClient(server, store).transfers.upload('key', {
+          ...{ done, failed, progress: () => undefined },
+          mustEncrypt: () => Promise.resolve(mustEncrypt),
+        }),
+      );
+      assert.ok(photo?.thumbnail !== undefined);
+      const { mediaId, key, digest, ...shown } = photo.thumbnail;
+      assert.deepEqual(shown, { mimeType: 'image/jpeg', sizeBytes: 5, width: 2, height: 1 });
+      assert.notEqual(mediaId, photo.mediaId);
+      const secrets = new Set([key, digest, photo.key, photo.digest]);
+      assert.equal(secrets.size, plain && !mustEncrypt ? 1 : 4);
+      assert.equal(
+        await (await createClient(server).files.thumbnail(photo, PLACE)).text(),
+        'small',
+      );
+    }
+  });
+
+  it('are sent without a thumbnail that the server rejects', async () => {
+    const server = new FakeMediaServer();
+    const call = server.call.bind(server);
+    server.call = (method, request) =>
+      JSON.stringify(request).includes('image/webp')
+        ? Promise.reject(new ClientError('MEDIA_TYPE', 'not allowed'))
+        : call(method, request);
+    const { transfers } = createClient(server);
+    const thumbnail = { blob: new Blob(['small'], { type: 'image/webp' }), width: 2, height: 1 };
+    transfers.keep('key', [createImage(new Uint8Array(10), { thumbnail })]);
+    const [photo] = await upload(transfers);
+    assert.deepEqual([photo?.sizeBytes, photo?.thumbnail], [10, undefined]);
+  });
+
+  it('report a lasting failure as retryable, with its cause', async () => {
+    const metadata = { status: '502' };
+    const put: PutPart = () =>
+      Promise.reject(new ClientError('BACKEND_UNAVAILABLE', '', { metadata }));
+    const transfers = mediaFiles({ put }).connect(new FakeMediaServer());
+    transfers.keep('key', [createImage(new Uint8Array(10))]);
+    const failure = await new Promise((failed, done) =>
+      transfers.upload('key', { progress: () => undefined, done, failed }),
+    );
+    assert.deepEqual(failure, {
+      reason: 'BACKEND_UNAVAILABLE',
+      retryable: true,
+      message: 'the upload failed with HTTP 502',
+      metadata: { cause: 'upload_unavailable', status: '502' },
+    });
   });
 
   it('fail to open if they were modified or truncated', async () => {

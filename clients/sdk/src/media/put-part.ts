@@ -1,4 +1,4 @@
-/** Uploads one part to its upload URL. */
+/** Uploads one part, or one piece of a part, to its upload URL. */
 import { ClientError } from '../protocol/errors.ts';
 
 export interface PartLink {
@@ -8,7 +8,7 @@ export interface PartLink {
 
 export interface PutOptions {
   readonly signal: AbortSignal;
-  /** Called with the number of bytes of this part that have been sent. */
+  /** Called with the number of bytes that have been sent. Each call postpones the request's timeout. */
   readonly progress: (sent: number) => void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Uploads attachments part by part. Uploaded parts are not resent after a disconnect or a reload, because a file is
+ * Uploads attachments part by part. Uploaded data is not resent after a disconnect or a reload, because a file is
  * always split, encrypted and identified the same way.
  */
 import type { Attachment } from '../protocol/contract.ts';
@@ -11,9 +11,18 @@ import {
   getRetryAfterMs,
 } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { hashBytes, concatBytes, toBase64 } from './bytes.ts';
+import { hashBytes, concatBytes, fromBase64, toBase64 } from './bytes.ts';
+import { createFileReader } from './file-reader.ts';
 import type { FileShelf, StoredFile } from './file-store.ts';
 import type { MediaServer, MediaTransfers, OutgoingFile, UploadEvents } from './media-interface.ts';
+import {
+  getBackoffMs,
+  isTransferError,
+  PartUploader,
+  type PieceLink,
+  throwIfCanceled,
+  WAIT_MS_MAX,
+} from './part-uploader.ts';
 import type { PartLink, PutPart } from './put-part.ts';
 import {
   FileCipher,
@@ -30,8 +39,10 @@ interface UploadSession {
     readonly mediaId: string;
     readonly state: string;
     readonly sha256?: string;
+    readonly receivedParts?: readonly number[];
   };
   readonly parts?: readonly PartLink[];
+  readonly pieces?: PieceLink & { readonly number: number };
 }
 
 interface UploadsDependencies {
@@ -43,16 +54,9 @@ interface UploadsDependencies {
 }
 
 /** Matches the server's part size, which is aligned with encrypted chunk boundaries. */
-const PART_CHUNKS = 8;
-const PART_BYTES: number = PART_CHUNKS * ENCRYPTED_CHUNK_BYTES;
+const PART_BYTES: number = 8 * ENCRYPTED_CHUNK_BYTES;
 /** The maximum number of messages that can be uploading files at the same time. */
 const RUNNING_MAX = 2;
-/** Status codes indicating that the store rejected the request, as opposed to being busy or down. */
-const REJECTED = /^(4(?!08|29)..|501)$/;
-/** Retrying with a new URL helps if the previous URL expired, but not if the store is misconfigured. */
-const REJECTIONS_MAX = 5;
-const WAIT_MS = 2_000;
-const WAIT_MS_MAX = 60_000;
 
 export class Uploads implements MediaTransfers {
   readonly #deps: UploadsDependencies;
@@ -60,10 +64,11 @@ export class Uploads implements MediaTransfers {
   readonly #running = new Map<string, AbortController>();
   #free = RUNNING_MAX;
   readonly #waiters: (() => void)[] = [];
-  readonly #sleepers = new Set<() => void>();
+  readonly #parts: PartUploader;
 
   constructor(deps: UploadsDependencies) {
     this.#deps = deps;
+    this.#parts = new PartUploader(deps.server, deps.put);
   }
 
   keep(key: string, files: readonly OutgoingFile[]): Promise<void> {
@@ -75,12 +80,18 @@ export class Uploads implements MediaTransfers {
 
   #prepare(file: OutgoingFile): StoredFile {
     const { host } = this.#deps.server;
-    const key =
-      file.plain === true ? {} : { key: createFileKey((count) => host.randomBytes(count)) };
-    return { ...file, requestId: newUuid(host), ...key };
+    const createKey = (): Bytes => createFileKey((count) => host.randomBytes(count));
+    const isEncrypted = file.plain !== true;
+    return {
+      ...file,
+      requestId: newUuid(host),
+      ...(isEncrypted && { key: createKey() }),
+      ...(file.thumbnail && { thumbnailRequestId: newUuid(host) }),
+      ...(file.thumbnail && isEncrypted && { thumbnailKey: toBase64(createKey()) }),
+    };
   }
 
-  /** Uploads immediately, with a single attempt. The caller is responsible for retrying. */
+  /** Uploads immediately, without waiting for a connection. The caller is responsible for retrying. */
   uploadNow(file: OutgoingFile): Promise<Attachment> {
     const { signal } = new AbortController();
     return this.#uploadFile(
@@ -115,7 +126,7 @@ export class Uploads implements MediaTransfers {
   }
 
   connected(): void {
-    for (const goOn of [...this.#sleepers]) goOn();
+    this.#parts.connected();
   }
 
   stop(): void {
@@ -145,14 +156,17 @@ export class Uploads implements MediaTransfers {
     let before = 0;
     const attachments: Attachment[] = [];
     for (const file of files) {
-      const progress = (sent: number): void =>
-        events.progress(Math.min(1, (before + Math.min(sent, file.blob.size)) / whole));
+      let sentMax = 0;
+      const progress = (sent: number): void => {
+        sentMax = Math.max(sentMax, Math.min(sent, file.blob.size));
+        events.progress((before + sentMax) / whole);
+      };
       let outgoing = file;
       const send = async (): Promise<Attachment> => {
         // Encryption may have been turned on in the conversation while the file was queued.
         if (outgoing.key === undefined && (await events.mustEncrypt?.()) === true)
           outgoing = this.#prepare({ ...file, plain: false });
-        return this.#uploadFile(outgoing, signal, progress);
+        return this.#uploadWithThumbnail(outgoing, signal, progress);
       };
       attachments.push(await this.#retry(signal, send));
       before += file.blob.size;
@@ -160,35 +174,37 @@ export class Uploads implements MediaTransfers {
     if (!signal.aborted) events.done(attachments);
   }
 
-  /** Retries until the server accepts the request or rejects it permanently. */
+  /** Retries until the server accepts the request or rejects it permanently, or the transfer keeps failing. */
   async #retry<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    for (let tries = 0, rejections = 0; ; tries++) {
+    for (let tries = 0; ; tries++) {
       try {
-        if (!this.#deps.server.isReady()) await this.#sleep(WAIT_MS_MAX);
-        if (signal.aborted) throw new ClientError('CANCELED', 'the upload was canceled');
+        if (!this.#deps.server.isReady()) await this.#parts.sleep(WAIT_MS_MAX);
+        throwIfCanceled(signal);
         return await work();
       } catch (error) {
-        if (error instanceof ClientError && REJECTED.test(error.metadata['status'] ?? ''))
-          rejections++;
-        if (signal.aborted || isPermanentError(error) || rejections >= REJECTIONS_MAX) throw error;
-        await this.#sleep(
-          Math.max(getRetryAfterMs(error), Math.min(WAIT_MS_MAX, WAIT_MS * 2 ** tries)),
-        );
+        if (signal.aborted || isFinal(error)) throw error;
+        await this.#parts.sleep(Math.max(getRetryAfterMs(error), getBackoffMs(tries)));
       }
     }
   }
 
-  /** Waits for the given time or until a new connection is established. */
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const goOn = (): void => {
-        cancel();
-        this.#sleepers.delete(goOn);
-        resolve();
-      };
-      const cancel = this.#deps.server.host.after(ms, goOn);
-      this.#sleepers.add(goOn);
-    });
+  async #uploadWithThumbnail(
+    file: StoredFile,
+    signal: AbortSignal,
+    progress: (sent: number) => void,
+  ): Promise<Attachment> {
+    const { thumbnail, thumbnailRequestId: requestId, thumbnailKey } = file;
+    const original = this.#uploadFile(file, signal, progress);
+    if (thumbnail === undefined || requestId === undefined) return original;
+    const key = thumbnailKey === undefined ? {} : { key: fromBase64(thumbnailKey) };
+    const small = this.#uploadFile({ ...thumbnail, requestId, ...key }, signal, () => undefined);
+    // Both must have ended before a retry starts them again.
+    const [, outcome] = await Promise.allSettled([original, small]);
+    const attachment = await original;
+    // A photo without a thumbnail is better than no photo.
+    if (outcome.status === 'rejected' && isFinal(outcome.reason)) return attachment;
+    const { name: _name, ...uploaded } = await small;
+    return { ...attachment, thumbnail: uploaded };
   }
 
   async #uploadFile(
@@ -196,46 +212,64 @@ export class Uploads implements MediaTransfers {
     signal: AbortSignal,
     progress: (sent: number) => void,
   ): Promise<Attachment> {
-    const { server, put, onUploaded } = this.#deps;
-    const { blob, key, requestId, name = '', plain: _plain, ...known } = file;
+    const { server, onUploaded } = this.#deps;
+    const { blob, key, requestId, name = '', width, height, preview, durationMs, waveform } = file;
     const mimeType = blob.type.split(';')[0] || 'application/octet-stream';
-    const seal = key === undefined ? undefined : await FileCipher.of(key);
-    const sizeBytes = seal === undefined ? blob.size : getEncryptedSize(blob.size);
-    const encrypted = seal !== undefined;
+    const read = createFileReader(blob, key && (await FileCipher.of(key)));
+    const encrypted = key !== undefined;
+    const sizeBytes = encrypted ? getEncryptedSize(blob.size) : blob.size;
     const about = { requestId, mimeType, sizeBytes, encrypted, name: encrypted ? '' : name };
-    const hashes: Bytes[] = [];
+    const count = Math.max(1, Math.ceil(sizeBytes / PART_BYTES));
+    const hashes = new Map<number, Bytes>();
     let media: UploadSession['media'] | undefined;
-    for (let number = 1; (number - 1) * PART_BYTES < sizeBytes; number++) {
-      const bytes = await readPart(blob, number, seal).catch((cause: unknown) => {
-        throw new ClientError('MEDIA_UNKNOWN', 'the file was moved, changed or deleted', { cause });
-      });
-      const hash = await hashBytes(bytes);
-      hashes.push(hash);
-      const parts = [{ number, sha256: toBase64(hash) }];
+    const open = async (parts: { number: number; sha256: string }[]): Promise<UploadSession> => {
       const opened: UploadSession =
         media === undefined
           ? await callServer(server, 'Media.Create', { ...about, parts })
           : await callServer(server, 'Media.OpenParts', { mediaId: media.mediaId, parts });
       media = opened.media;
-      const [link] = opened.parts ?? [];
+      return opened;
+    };
+    for (let number = 1; number <= count; number++) {
       const start = (number - 1) * PART_BYTES;
-      const options = { signal, progress: (count: number) => progress(start + count) };
-      if (link !== undefined)
-        await put({ ...link, url: new URL(link.url, server.url).href }, bytes, options);
-      progress(start + bytes.length);
+      const end = Math.min(sizeBytes, start + PART_BYTES);
+      const isStored = (): boolean =>
+        media !== undefined &&
+        (media.state !== 'uploading' || media.receivedParts?.includes(number) === true);
+      if (!isStored())
+        await this.#parts.upload({
+          signal,
+          sizeBytes: end - start,
+          // React Native passes files that are stored on disk.
+          savesMemory: !(blob instanceof Blob),
+          read: (from, until) => read(start + from, start + until),
+          progress: (sent) => progress(start + sent),
+          async openWhole(hash) {
+            hashes.set(number, hash);
+            return (await open([{ number, sha256: toBase64(hash) }])).parts?.[0];
+          },
+          async openPieces() {
+            const { pieces } = await open([]);
+            if (isStored()) return 'stored';
+            return pieces?.number === number ? pieces : undefined;
+          },
+        });
+      progress(end);
     }
     const mediaId = media?.mediaId ?? '';
-    const digest = toBase64(await hashBytes(concatBytes(hashes)));
-    const { state } = await callServer<UploadSession['media']>(server, 'Media.Complete', {
-      mediaId,
-      sha256: digest,
-    });
+    // The server hashes a part that arrives in pieces, after verifying each piece.
+    const own =
+      hashes.size === count ? toBase64(await hashBytes(concatBytes([...hashes.values()]))) : '';
+    const { state, sha256: digest = own } = await callServer<UploadSession['media']>(
+      server,
+      'Media.Complete',
+      { mediaId, sha256: own },
+    );
     if (state === 'failed')
       throw new ClientError('MEDIA_UNKNOWN', 'the server rejected the file', {
         metadata: { cause: 'file_rejected' },
       });
     onUploaded(mediaId, blob);
-    const { width, height, preview, durationMs, waveform } = known;
     const shown = { width, height, preview, durationMs, waveform };
     return {
       mediaId,
@@ -250,15 +284,6 @@ export class Uploads implements MediaTransfers {
   }
 }
 
-/** Returns the bytes to upload for one part. The whole file may be too large to fit in memory. */
-async function readPart(file: Blob, number: number, seal: FileCipher | undefined): Promise<Bytes> {
-  const start = (number - 1) * PART_BYTES;
-  if (seal === undefined)
-    return new Uint8Array(await file.slice(start, start + PART_BYTES).arrayBuffer());
-  const first = (number - 1) * PART_CHUNKS;
-  const count = Math.ceil(getEncryptedSize(file.size) / ENCRYPTED_CHUNK_BYTES);
-  const chunks: Bytes[] = [];
-  for (let chunk = first; chunk < Math.min(first + PART_CHUNKS, count); chunk++)
-    chunks.push(await seal.seal(file, chunk));
-  return concatBytes(chunks);
+function isFinal(error: unknown): boolean {
+  return isPermanentError(error) || isTransferError(error);
 }

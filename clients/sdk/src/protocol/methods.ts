@@ -1467,6 +1467,7 @@ export type Upload = {
   readonly media?: Media;
   readonly partBytes?: number;
   readonly parts?: readonly PartLink[];
+  readonly pieces?: PieceLink;
 };
 
 export type Media = {
@@ -1884,6 +1885,14 @@ export type PartLink = {
   readonly number?: number;
   readonly url?: string;
   readonly headers?: readonly HttpHeader[];
+  readonly pieces?: PieceLink;
+};
+
+export type PieceLink = {
+  readonly number?: number;
+  readonly url?: string;
+  readonly headers?: readonly HttpHeader[];
+  readonly offset?: number;
 };
 
 export type Rendition = {

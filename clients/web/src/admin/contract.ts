@@ -597,6 +597,7 @@ export type PartLink = {
   readonly number?: number;
   readonly url: string;
   readonly headers?: readonly HttpHeader[];
+  readonly pieces?: PieceLink;
 };
 
 export type ImportPeopleResponse = {
@@ -1244,6 +1245,13 @@ export type StartImportJobRequest = {
 export type HttpHeader = {
   readonly name: string;
   readonly value?: string;
+};
+
+export type PieceLink = {
+  readonly number?: number;
+  readonly url: string;
+  readonly headers?: readonly HttpHeader[];
+  readonly offset?: number;
 };
 
 export type ImportedAccount = {

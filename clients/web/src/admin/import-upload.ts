@@ -1,10 +1,10 @@
 /** Uploads an export in parts. The upload outlives the import page, so the admin can use the rest of the client. */
-import { hashBytes, putPart } from '@parley/sdk/media';
+import { hashBytes, PartUploader, putPart } from '@parley/sdk/media';
 import { useSyncExternalStore } from 'react';
-import { getReason } from '@parley/react/internal/text/reason-text.ts';
+import { getMetadata, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { type AdminClient, AdminError, getErrorText } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import type { ImportJob } from './contract.ts';
+import type { ImportJob, PartLink } from './contract.ts';
 
 export interface Upload {
   readonly file: File;
@@ -18,6 +18,13 @@ export interface Upload {
 const TRIES_MAX = 12;
 const WAIT_MS_MAX = 10_000;
 const TEMPORARY = /^(BACKEND_UNAVAILABLE|DRAINING|OVERLOADED|RATE_LIMITED|DEADLINE)$/;
+const HOST = {
+  nowMs: (): number => performance.now(),
+  after(ms: number, fn: () => void): () => void {
+    const timer = setTimeout(fn, ms);
+    return () => clearTimeout(timer);
+  },
+};
 
 const listeners = new Set<() => void>();
 let current: Upload | undefined;
@@ -33,6 +40,7 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
   running = new AbortController();
   const { signal } = running;
   const show = (upload: Upload | undefined): void => void (signal.aborted || publish(upload));
+  const uploader = new PartUploader({ url: location.href, host: HOST }, putPart);
   let sentBytes = 0;
   const retry = async <T>(call: () => Promise<T>): Promise<T> => {
     for (let tries = 1; ; tries++) {
@@ -52,12 +60,17 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
     for (let number = 1; sentBytes < file.size; number++) {
       const bytes = await readPart(file.slice(sentBytes, sentBytes + partBytes));
       const sha256 = btoa(String.fromCharCode(...(await hashBytes(bytes))));
+      const createLink = (): Promise<PartLink> =>
+        retry(() => admin.call('CreateImportPartLink', { jobId, number, sha256 }));
       if (!parts.some((part) => part.number === number && part.sha256 === sha256))
-        await retry(async () => {
-          const request = { jobId, number, sha256 };
-          const link = await admin.call('CreateImportPartLink', request);
-          const progress = (sent: number): void => show({ file, sentBytes: sentBytes + sent });
-          await putPart(link, bytes, { signal, progress }).catch(explainRejection);
+        await uploader.upload({
+          signal,
+          sizeBytes: bytes.length,
+          read: (from, until) => Promise.resolve(bytes.subarray(from, until)),
+          openWhole: createLink,
+          openPieces: async () => (await createLink()).pieces,
+          progress: (sent) => show({ file, sentBytes: sentBytes + sent }),
+          onRetry: () => show({ file, sentBytes, isRetrying: true }),
         });
       sentBytes += bytes.length;
       show({ file, sentBytes });
@@ -65,7 +78,7 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
     await retry(() => admin.call('CheckImportJob', { jobId }));
     show(undefined);
   } catch (error) {
-    show({ file, sentBytes, error: getErrorText(error) });
+    show({ file, sentBytes, error: explainFailure(error) });
   }
 }
 
@@ -89,10 +102,13 @@ async function readPart(part: Blob): Promise<Uint8Array<ArrayBuffer>> {
   }
 }
 
-function explainRejection(error: unknown): never {
-  const { metadata } = error as { metadata?: { status?: string } };
-  if (metadata?.status !== '413') throw error;
-  throw new AdminError('PAYLOAD_TOO_LARGE', adminStrings.importing.proxyLimit);
+function explainFailure(error: unknown): string {
+  const { cause = '', status } = getMetadata(error);
+  if (cause === 'upload_too_large') return adminStrings.importing.proxyLimit;
+  if (!cause.startsWith('upload_')) return getErrorText(error);
+  return status === undefined
+    ? adminStrings.importing.interrupted
+    : adminStrings.importing.rejected(status);
 }
 
 function publish(upload: Upload | undefined): void {

@@ -1,5 +1,5 @@
 /** Generated from console/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 720;
+export const MESSAGE_COUNT = 722;
 
 export type Messages = {
   administration: string;
@@ -36,6 +36,8 @@ export type Messages = {
     retrying: string;
     unreadable: string;
     proxyLimit: string;
+    interrupted: string;
+    rejected: (status: string) => string;
     resume: string;
     resumeNote: (name: string, size: string) => string;
     discard: string;

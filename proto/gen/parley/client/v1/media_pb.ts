@@ -17,7 +17,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/media.proto.
  */
 export const file_parley_client_v1_media: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvY2xpZW50L3YxL21lZGlhLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIrkBChJDcmVhdGVNZWRpYVJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRraW5kGAIgASgJEhEKCW1pbWVfdHlwZRgDIAEoCRISCgpzaXplX2J5dGVzGAQgASgDEg4KBnNoYTI1NhgFIAEoDBIRCgllbmNyeXB0ZWQYBiABKAgSDAoEbmFtZRgHIAEoCRIpCgVwYXJ0cxgIIAMoCzIaLnBhcmxleS5jbGllbnQudjEuUGFydEhhc2giKgoIUGFydEhhc2gSDgoGbnVtYmVyGAEgASgFEg4KBnNoYTI1NhgCIAEoDCJoCgZVcGxvYWQSHwoFbWVkaWEYASABKAsyEC5wYXJsZXkudjEuTWVkaWESEgoKcGFydF9ieXRlcxgCIAEoAxIpCgVwYXJ0cxgDIAMoCzIaLnBhcmxleS5jbGllbnQudjEuUGFydExpbmsiVgoIUGFydExpbmsSDgoGbnVtYmVyGAEgASgFEgsKA3VybBgCIAEoCRItCgdoZWFkZXJzGAMgAygLMhwucGFybGV5LmNsaWVudC52MS5IdHRwSGVhZGVyIikKCkh0dHBIZWFkZXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSJPChBPcGVuUGFydHNSZXF1ZXN0EhAKCG1lZGlhX2lkGAEgASgJEikKBXBhcnRzGAIgAygLMhoucGFybGV5LmNsaWVudC52MS5QYXJ0SGFzaCI4ChRDb21wbGV0ZU1lZGlhUmVxdWVzdBIQCghtZWRpYV9pZBgBIAEoCRIOCgZzaGEyNTYYAiABKAwiTgoPR2V0TWVkaWFSZXF1ZXN0EhAKCG1lZGlhX2lkGAEgASgJEhcKD2NvbnZlcnNhdGlvbl9pZBgCIAEoCRIQCghzZXF1ZW5jZRgDIAEoAyImChJEZWxldGVNZWRpYVJlcXVlc3QSEAoIbWVkaWFfaWQYASABKAkiFQoTRGVsZXRlTWVkaWFSZXNwb25zZSIiChNNYWtlTGlua0NhcmRSZXF1ZXN0EgsKA3VybBgBIAEoCSI5ChRNYWtlTGlua0NhcmRSZXNwb25zZRIhCgRjYXJkGAEgASgLMhMucGFybGV5LnYxLkxpbmtDYXJkMq8FCgxNZWRpYVNlcnZpY2USYgoGQ3JlYXRlEiQucGFybGV5LmNsaWVudC52MS5DcmVhdGVNZWRpYVJlcXVlc3QaGC5wYXJsZXkuY2xpZW50LnYxLlVwbG9hZCIYkrUYFAoEUE9TVBIJL3YxL21lZGlhGMkBEnEKCU9wZW5QYXJ0cxIiLnBhcmxleS5jbGllbnQudjEuT3BlblBhcnRzUmVxdWVzdBoYLnBhcmxleS5jbGllbnQudjEuVXBsb2FkIiaStRgiCgRQT1NUEhovdjEvbWVkaWEve21lZGlhX2lkfS9wYXJ0cxJvCghDb21wbGV0ZRImLnBhcmxleS5jbGllbnQudjEuQ29tcGxldGVNZWRpYVJlcXVlc3QaEC5wYXJsZXkudjEuTWVkaWEiKZK1GCUKBFBPU1QSHS92MS9tZWRpYS97bWVkaWFfaWR9OmNvbXBsZXRlEl4KA0dldBIhLnBhcmxleS5jbGllbnQudjEuR2V0TWVkaWFSZXF1ZXN0GhAucGFybGV5LnYxLk1lZGlhIiKQAgGStRgbCgNHRVQSFC92MS9tZWRpYS97bWVkaWFfaWR9EnwKBkRlbGV0ZRIkLnBhcmxleS5jbGllbnQudjEuRGVsZXRlTWVkaWFSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5EZWxldGVNZWRpYVJlc3BvbnNlIiWStRghCgZERUxFVEUSFC92MS9tZWRpYS97bWVkaWFfaWR9GMwBEnkKDE1ha2VMaW5rQ2FyZBIlLnBhcmxleS5jbGllbnQudjEuTWFrZUxpbmtDYXJkUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTWFrZUxpbmtDYXJkUmVzcG9uc2UiGpK1GBYKBFBPU1QSDi92MS9saW5rLWNhcmRzYgZwcm90bzM", [file_parley_v1_content, file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("ChxwYXJsZXkvY2xpZW50L3YxL21lZGlhLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIrkBChJDcmVhdGVNZWRpYVJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRraW5kGAIgASgJEhEKCW1pbWVfdHlwZRgDIAEoCRISCgpzaXplX2J5dGVzGAQgASgDEg4KBnNoYTI1NhgFIAEoDBIRCgllbmNyeXB0ZWQYBiABKAgSDAoEbmFtZRgHIAEoCRIpCgVwYXJ0cxgIIAMoCzIaLnBhcmxleS5jbGllbnQudjEuUGFydEhhc2giKgoIUGFydEhhc2gSDgoGbnVtYmVyGAEgASgFEg4KBnNoYTI1NhgCIAEoDCKVAQoGVXBsb2FkEh8KBW1lZGlhGAEgASgLMhAucGFybGV5LnYxLk1lZGlhEhIKCnBhcnRfYnl0ZXMYAiABKAMSKQoFcGFydHMYAyADKAsyGi5wYXJsZXkuY2xpZW50LnYxLlBhcnRMaW5rEisKBnBpZWNlcxgEIAEoCzIbLnBhcmxleS5jbGllbnQudjEuUGllY2VMaW5rImcKCVBpZWNlTGluaxIOCgZudW1iZXIYASABKAUSCwoDdXJsGAIgASgJEi0KB2hlYWRlcnMYAyADKAsyHC5wYXJsZXkuY2xpZW50LnYxLkh0dHBIZWFkZXISDgoGb2Zmc2V0GAQgASgDIoMBCghQYXJ0TGluaxIOCgZudW1iZXIYASABKAUSCwoDdXJsGAIgASgJEi0KB2hlYWRlcnMYAyADKAsyHC5wYXJsZXkuY2xpZW50LnYxLkh0dHBIZWFkZXISKwoGcGllY2VzGAQgASgLMhsucGFybGV5LmNsaWVudC52MS5QaWVjZUxpbmsiKQoKSHR0cEhlYWRlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJIk8KEE9wZW5QYXJ0c1JlcXVlc3QSEAoIbWVkaWFfaWQYASABKAkSKQoFcGFydHMYAiADKAsyGi5wYXJsZXkuY2xpZW50LnYxLlBhcnRIYXNoIjgKFENvbXBsZXRlTWVkaWFSZXF1ZXN0EhAKCG1lZGlhX2lkGAEgASgJEg4KBnNoYTI1NhgCIAEoDCJOCg9HZXRNZWRpYVJlcXVlc3QSEAoIbWVkaWFfaWQYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEhAKCHNlcXVlbmNlGAMgASgDIiYKEkRlbGV0ZU1lZGlhUmVxdWVzdBIQCghtZWRpYV9pZBgBIAEoCSIVChNEZWxldGVNZWRpYVJlc3BvbnNlIiIKE01ha2VMaW5rQ2FyZFJlcXVlc3QSCwoDdXJsGAEgASgJIjkKFE1ha2VMaW5rQ2FyZFJlc3BvbnNlEiEKBGNhcmQYASABKAsyEy5wYXJsZXkudjEuTGlua0NhcmQyrwUKDE1lZGlhU2VydmljZRJiCgZDcmVhdGUSJC5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZU1lZGlhUmVxdWVzdBoYLnBhcmxleS5jbGllbnQudjEuVXBsb2FkIhiStRgUCgRQT1NUEgkvdjEvbWVkaWEYyQEScQoJT3BlblBhcnRzEiIucGFybGV5LmNsaWVudC52MS5PcGVuUGFydHNSZXF1ZXN0GhgucGFybGV5LmNsaWVudC52MS5VcGxvYWQiJpK1GCIKBFBPU1QSGi92MS9tZWRpYS97bWVkaWFfaWR9L3BhcnRzEm8KCENvbXBsZXRlEiYucGFybGV5LmNsaWVudC52MS5Db21wbGV0ZU1lZGlhUmVxdWVzdBoQLnBhcmxleS52MS5NZWRpYSIpkrUYJQoEUE9TVBIdL3YxL21lZGlhL3ttZWRpYV9pZH06Y29tcGxldGUSXgoDR2V0EiEucGFybGV5LmNsaWVudC52MS5HZXRNZWRpYVJlcXVlc3QaEC5wYXJsZXkudjEuTWVkaWEiIpACAZK1GBsKA0dFVBIUL3YxL21lZGlhL3ttZWRpYV9pZH0SfAoGRGVsZXRlEiQucGFybGV5LmNsaWVudC52MS5EZWxldGVNZWRpYVJlcXVlc3QaJS5wYXJsZXkuY2xpZW50LnYxLkRlbGV0ZU1lZGlhUmVzcG9uc2UiJZK1GCEKBkRFTEVURRIUL3YxL21lZGlhL3ttZWRpYV9pZH0YzAESeQoMTWFrZUxpbmtDYXJkEiUucGFybGV5LmNsaWVudC52MS5NYWtlTGlua0NhcmRSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5NYWtlTGlua0NhcmRSZXNwb25zZSIakrUYFgoEUE9TVBIOL3YxL2xpbmstY2FyZHNiBnByb3RvMw", [file_parley_v1_content, file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.CreateMediaRequest
@@ -121,6 +121,13 @@ export type Upload = Message<"parley.client.v1.Upload"> & {
    * @generated from field: repeated parley.client.v1.PartLink parts = 3;
    */
   parts: PartLink[];
+
+  /**
+   * The link for the first missing part, if the request named no parts. If it is absent, upload whole parts.
+   *
+   * @generated from field: parley.client.v1.PieceLink pieces = 4;
+   */
+  pieces?: PieceLink | undefined;
 };
 
 /**
@@ -129,6 +136,45 @@ export type Upload = Message<"parley.client.v1.Upload"> & {
  */
 export const UploadSchema: GenMessage<Upload> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_media, 2);
+
+/**
+ * `PUT` a part in pieces of 16 KiB to 1 MiB, in order, with these headers. Add each piece's `offset` in the part and its
+ * `sha256` to the URL's query.
+ *
+ * @generated from message parley.client.v1.PieceLink
+ */
+export type PieceLink = Message<"parley.client.v1.PieceLink"> & {
+  /**
+   * The part number.
+   *
+   * @generated from field: int32 number = 1;
+   */
+  number: number;
+
+  /**
+   * @generated from field: string url = 2;
+   */
+  url: string;
+
+  /**
+   * @generated from field: repeated parley.client.v1.HttpHeader headers = 3;
+   */
+  headers: HttpHeader[];
+
+  /**
+   * How many bytes of the part have arrived.
+   *
+   * @generated from field: int64 offset = 4;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message parley.client.v1.PieceLink.
+ * Use `create(PieceLinkSchema)` to create a new message.
+ */
+export const PieceLinkSchema: GenMessage<PieceLink> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_media, 3);
 
 /**
  * `PUT` the part's bytes to the URL, with these headers.
@@ -150,6 +196,13 @@ export type PartLink = Message<"parley.client.v1.PartLink"> & {
    * @generated from field: repeated parley.client.v1.HttpHeader headers = 3;
    */
   headers: HttpHeader[];
+
+  /**
+   * Only for the export of an import job: the link for uploading the same part in pieces.
+   *
+   * @generated from field: parley.client.v1.PieceLink pieces = 4;
+   */
+  pieces?: PieceLink | undefined;
 };
 
 /**
@@ -157,7 +210,7 @@ export type PartLink = Message<"parley.client.v1.PartLink"> & {
  * Use `create(PartLinkSchema)` to create a new message.
  */
 export const PartLinkSchema: GenMessage<PartLink> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 3);
+  messageDesc(file_parley_client_v1_media, 4);
 
 /**
  * @generated from message parley.client.v1.HttpHeader
@@ -179,7 +232,7 @@ export type HttpHeader = Message<"parley.client.v1.HttpHeader"> & {
  * Use `create(HttpHeaderSchema)` to create a new message.
  */
 export const HttpHeaderSchema: GenMessage<HttpHeader> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 4);
+  messageDesc(file_parley_client_v1_media, 5);
 
 /**
  * @generated from message parley.client.v1.OpenPartsRequest
@@ -203,7 +256,7 @@ export type OpenPartsRequest = Message<"parley.client.v1.OpenPartsRequest"> & {
  * Use `create(OpenPartsRequestSchema)` to create a new message.
  */
 export const OpenPartsRequestSchema: GenMessage<OpenPartsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 5);
+  messageDesc(file_parley_client_v1_media, 6);
 
 /**
  * @generated from message parley.client.v1.CompleteMediaRequest
@@ -227,7 +280,7 @@ export type CompleteMediaRequest = Message<"parley.client.v1.CompleteMediaReques
  * Use `create(CompleteMediaRequestSchema)` to create a new message.
  */
 export const CompleteMediaRequestSchema: GenMessage<CompleteMediaRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 6);
+  messageDesc(file_parley_client_v1_media, 7);
 
 /**
  * @generated from message parley.client.v1.GetMediaRequest
@@ -256,7 +309,7 @@ export type GetMediaRequest = Message<"parley.client.v1.GetMediaRequest"> & {
  * Use `create(GetMediaRequestSchema)` to create a new message.
  */
 export const GetMediaRequestSchema: GenMessage<GetMediaRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 7);
+  messageDesc(file_parley_client_v1_media, 8);
 
 /**
  * @generated from message parley.client.v1.DeleteMediaRequest
@@ -273,7 +326,7 @@ export type DeleteMediaRequest = Message<"parley.client.v1.DeleteMediaRequest"> 
  * Use `create(DeleteMediaRequestSchema)` to create a new message.
  */
 export const DeleteMediaRequestSchema: GenMessage<DeleteMediaRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 8);
+  messageDesc(file_parley_client_v1_media, 9);
 
 /**
  * @generated from message parley.client.v1.DeleteMediaResponse
@@ -286,7 +339,7 @@ export type DeleteMediaResponse = Message<"parley.client.v1.DeleteMediaResponse"
  * Use `create(DeleteMediaResponseSchema)` to create a new message.
  */
 export const DeleteMediaResponseSchema: GenMessage<DeleteMediaResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 9);
+  messageDesc(file_parley_client_v1_media, 10);
 
 /**
  * @generated from message parley.client.v1.MakeLinkCardRequest
@@ -303,7 +356,7 @@ export type MakeLinkCardRequest = Message<"parley.client.v1.MakeLinkCardRequest"
  * Use `create(MakeLinkCardRequestSchema)` to create a new message.
  */
 export const MakeLinkCardRequestSchema: GenMessage<MakeLinkCardRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 10);
+  messageDesc(file_parley_client_v1_media, 11);
 
 /**
  * @generated from message parley.client.v1.MakeLinkCardResponse
@@ -322,7 +375,7 @@ export type MakeLinkCardResponse = Message<"parley.client.v1.MakeLinkCardRespons
  * Use `create(MakeLinkCardResponseSchema)` to create a new message.
  */
 export const MakeLinkCardResponseSchema: GenMessage<MakeLinkCardResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_media, 11);
+  messageDesc(file_parley_client_v1_media, 12);
 
 /**
  * Handles file uploads and downloads.
@@ -363,7 +416,8 @@ export const MediaService: GenService<{
   },
   /**
    * Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been
-   * uploaded are listed in `receivedParts` instead.
+   * uploaded are listed in `receivedParts` instead. If you name no parts, the response has a link for
+   * [uploading in pieces](docs/build/rest-api.md#upload-in-pieces).
    *
    * ```http
    * POST /v1/media/med_sails/parts
