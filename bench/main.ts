@@ -28,9 +28,11 @@ import { getNatsVersion } from './nats-server.ts';
 import {
   runAvailability,
   runBackupScale,
+  runFastUploads,
   runLogEntries,
   runMigration,
   runRegions,
+  runSlowUploads,
   type AvailabilityOptions,
 } from './test-programs.ts';
 import { NATS_SETUPS } from './nats-setups.ts';
@@ -80,6 +82,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   'channel-search': { messages: 1_000_000, channels: 500 },
   'live-search': { rate: 100, channels: 500, seconds: 120 },
   'node-share': { connections: 35_000, rate: 500, warm: 10, turns: 3 },
+  'fast-uploads': { turns: SLICED_TURNS },
   'import-job': { messages: 200_000 },
   'import-growth': { messages: 200_000 },
   'idle-applications': { warm: 45, seconds: 60 },
@@ -141,7 +144,7 @@ function hasOtherSide({ against, againstLibrary }: RunOptions): boolean {
 }
 
 function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
-  if (!hasOtherSide(options) || ['batch-send', 'push-requests'].includes(name))
+  if (!hasOtherSide(options) || ['batch-send', 'push-requests', 'fast-uploads'].includes(name))
     return runOnce(name, options);
   if (options.slices && isSendLoad(name, options)) return compareInSlices(name, options);
   return compareWholeRuns(() => runOnce(name, options), options, turn);
@@ -203,6 +206,8 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'backup-scale') return runBackupScale(options);
   if (name === 'failing-recipients') return runFailingRecipients(options);
   if (name === 'migrate') return runMigration(options);
+  if (name === 'slow-uploads') return runSlowUploads();
+  if (name === 'fast-uploads') return runFastUploads(options);
   if (name === 'import-job') return runImportJob(options);
   if (name === 'import-growth') return runImportGrowth(options);
   if (name === 'node-share') {
@@ -346,6 +351,8 @@ const program: Command = new Command('bench')
       'migrate',
       'import-job',
       'import-growth',
+      'slow-uploads',
+      'fast-uploads',
       'failing-recipients',
       'regions',
       'availability',
@@ -519,7 +526,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, online, push-requests; versus and --against in slices: ${SLICED_TURNS})`,
+      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, online, push-requests; fast-uploads, versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
@@ -565,6 +572,8 @@ const program: Command = new Command('bench')
         'migrate',
         'import-job',
         'import-growth',
+        'slow-uploads',
+        'fast-uploads',
         'node-share',
         'clone',
         'failing-recipients',

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
+import type { AgainstOptions } from './against.ts';
 import { getLaunch, getNodeArguments } from './checkout.ts';
 import type { BenchOptions, Report } from './options.ts';
 
@@ -38,12 +39,23 @@ export function runMigration({ megabytes }: BenchOptions): Promise<Report> {
   return runProgram('tests/migration/bench.ts', [megabytes]);
 }
 
+export function runSlowUploads(): Promise<Report> {
+  return runProgram('tests/proxies/slow-uploads-bench.ts', []);
+}
+
+export function runFastUploads({
+  turns,
+  against = getLaunch().root,
+}: AgainstOptions): Promise<Report> {
+  return runProgram('tests/s3/fast-uploads-bench.ts', [turns, against]);
+}
+
 export function runLogEntries(): Promise<Report> {
   return runProgram('tests/sim/bench.ts', []);
 }
 
-async function runProgram(path: string, numbers: readonly number[]): Promise<Report> {
-  const args = [...getNodeArguments(path), ...numbers.map(String)];
+async function runProgram(path: string, values: readonly (number | string)[]): Promise<Report> {
+  const args = [...getNodeArguments(path), ...values.map(String)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
   if (child.exitCode !== 0) throw new TypeError('the scenario failed: see the error above');
