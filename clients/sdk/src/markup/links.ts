@@ -21,6 +21,8 @@ const TRAILING = /[.,;:!?'’…،؛؟।]/u;
 const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 /** Top-level domains never mix writing systems, so anything after the Latin letters is part of the surrounding sentence. */
 const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
+/** Hiragana right after an ASCII address is a Japanese particle, unless more of the address follows. */
+const ADDRESS_AND_PARTICLE = /^(\p{ASCII}*[a-z\d])\p{sc=Hiragana}[^./?#=&]*$/iu;
 
 export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
   const links: LinkMatch[] = [];
@@ -41,7 +43,7 @@ export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
 }
 
 function trimAddress(found: string): string {
-  const address = HOST_AND_WORDS.exec(found)?.[1] ?? found;
+  const address = (HOST_AND_WORDS.exec(found) ?? ADDRESS_AND_PARTICLE.exec(found))?.[1] ?? found;
   let end = findUnmatchedBracket(address);
   while (TRAILING.test(address.charAt(end - 1))) end--;
   return address.slice(0, end);
