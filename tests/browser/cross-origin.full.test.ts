@@ -11,7 +11,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
@@ -26,22 +26,15 @@ const MANUAL = readFileSync(join(ROOT, 'docs/build/protocol.md'), 'utf8');
 const SEEN_MS = 20_000;
 
 /** Maps import specifiers to the paths that a bundler would resolve them to. */
-const IMPORTS = {
-  '@connectrpc/connect': '/node_modules/@connectrpc/connect/dist/esm/index.js',
-  '@connectrpc/connect/protocol': '/node_modules/@connectrpc/connect/dist/esm/protocol/index.js',
-  '@connectrpc/connect/protocol-connect':
-    '/node_modules/@connectrpc/connect/dist/esm/protocol-connect/index.js',
-  '@connectrpc/connect/protocol-grpc':
-    '/node_modules/@connectrpc/connect/dist/esm/protocol-grpc/index.js',
-  '@connectrpc/connect/protocol-grpc-web':
-    '/node_modules/@connectrpc/connect/dist/esm/protocol-grpc-web/index.js',
-  '@connectrpc/connect-web': '/node_modules/@connectrpc/connect-web/dist/esm/index.js',
-  '@bufbuild/protobuf': '/node_modules/@bufbuild/protobuf/dist/esm/index.js',
-  '@bufbuild/protobuf/codegenv2': '/node_modules/@bufbuild/protobuf/dist/esm/codegenv2/index.js',
-  '@bufbuild/protobuf/reflect': '/node_modules/@bufbuild/protobuf/dist/esm/reflect/index.js',
-  '@bufbuild/protobuf/wire': '/node_modules/@bufbuild/protobuf/dist/esm/wire/index.js',
-  '@bufbuild/protobuf/wkt': '/node_modules/@bufbuild/protobuf/dist/esm/wkt/index.js',
-};
+const IMPORTS = Object.fromEntries(
+  ['@connectrpc/connect', '@connectrpc/connect-web', '@bufbuild/protobuf'].flatMap((name) => {
+    const { exports } = JSON.parse(readFileSync(join(PACKAGES, name, 'package.json'), 'utf8'));
+    return Object.keys(exports).map((path) => {
+      const specifier = posix.join(name, path);
+      return [specifier, `/${posix.relative(ROOT, fileURLToPath(import.meta.resolve(specifier)))}`];
+    });
+  }),
+);
 
 describe('pages on other origins', () => {
   const folder = mkdtempSync(join(tmpdir(), 'parley-origin-'));
