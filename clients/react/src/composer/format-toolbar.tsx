@@ -98,6 +98,7 @@ export function FormatToolbar(props: FormatToolbarProps): ReactNode {
         {TOOLS.map(({ name, path, isOptional = false, apply }, i) => (
           <ToolButton
             key={name}
+            name={name}
             label={strings.writing.tools[name]}
             path={path}
             isOptional={isOptional}
@@ -119,6 +120,7 @@ export function FormatToolbar(props: FormatToolbarProps): ReactNode {
 }
 
 interface ToolButtonProps {
+  readonly name?: string;
   readonly label: string;
   readonly path: string;
   readonly tabIndex: number;
@@ -128,7 +130,7 @@ interface ToolButtonProps {
 }
 
 function ToolButton(props: ToolButtonProps): ReactNode {
-  const { label, path, tabIndex, isOptional, isPressed, onClick } = props;
+  const { name, label, path, tabIndex, isOptional, isPressed, onClick } = props;
   return (
     <button
       type="button"
@@ -136,6 +138,7 @@ function ToolButton(props: ToolButtonProps): ReactNode {
       title={label}
       aria-label={label}
       aria-pressed={isPressed}
+      data-tool={name}
       data-optional={isOptional}
       tabIndex={tabIndex}
       // Keep the field's selection visible and the on-screen keyboard open.

@@ -11,6 +11,7 @@ import { StatusEmoji } from '../people/status-emoji.tsx';
 import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
 import { MessageSummary } from '../timeline/inline-text.tsx';
+import { getTextDirection } from '../i18n/direction.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface ListRowProps {
@@ -131,23 +132,25 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
   const isGroup = row.kind === 'group';
   const sender = useName(isGroup && last?.mine === false ? last.sender : undefined);
   const typist = useName(row.typing[0]);
+  // The open conversation already shows its draft or pending edit in the composer.
+  const draft = isSelected ? '' : (row.draft ?? '');
+  const text = row.typing.length > 0 ? '' : draft || last?.text;
   return (
-    <span className="preview clip" dir="auto">
+    <span className="preview clip" dir={getTextDirection(text)}>
       {renderPreview()}
     </span>
   );
 
   function renderPreview(): ReactNode {
     if (row.typing.length > 0) {
-      const text = isGroup ? strings.isTyping(getFirstName(typist)) : strings.typing(1);
-      return <span className="live">{text}</span>;
+      const typing = isGroup ? strings.isTyping(getFirstName(typist)) : strings.typing(1);
+      return <span className="live">{typing}</span>;
     }
-    // The open conversation already shows its draft or pending edit in the composer.
-    if (!isSelected && row.draft !== undefined && row.draft !== '') {
+    if (draft !== '') {
       return (
         <>
           <span className="draft">{strings.draft} </span>
-          {row.draft}
+          {draft}
         </>
       );
     }

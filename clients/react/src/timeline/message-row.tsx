@@ -341,7 +341,7 @@ function ReplyQuote({ quote, isActive, open }: ReplyQuoteProps): ReactNode {
       onClick={() => open(quote.sequence)}
     >
       <b>{quote.sender === me ? strings.youName : name || '…'}</b>
-      <span className="clip" dir="auto">
+      <span className="clip" dir={getTextDirection(quote.text)}>
         <QuoteText quote={quote} />
       </span>
     </button>
