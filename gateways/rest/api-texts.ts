@@ -63,7 +63,7 @@ Emoji.GetImages: Returns the images of up to 8 custom emoji. Unknown names are o
 Emoji.Create: Adds a custom emoji. Retrying with the same name and image returns the same emoji.
 Emoji.Delete: Deletes a custom emoji, if it exists. Messages and reactions that use the emoji show its name instead.
 Media.Create: Starts a file upload. The response contains an upload URL for each part whose hash you provide (up to 100 parts). Retrying with the same \`requestId\` (a UUID) returns the same file.
-Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead.
+Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead. If you name no parts, the response has a link for uploading in pieces.
 Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
 Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
@@ -111,7 +111,7 @@ Conversations.RevokeInvite: Revokes an invitation and removes the guests who joi
 Conversations.GetInvite: Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per minute per IP address.
 Conversations.AcceptInvite: Joins the group with an invitation code. The call also succeeds if you are already a member.
 Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
-Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages.
+Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages or can be linked.
 Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
 Keys.PutVault: Writes an entry to your vault, which is shared by your devices and encrypted on the client. Set \`version\` to the version that you are replacing, or omit it for a new entry. To delete the entry, leave \`sealed\` empty.
 Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
@@ -618,7 +618,12 @@ CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is infe
 CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
 PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.
 PartHash.sha256: The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
+Upload.pieces: The link for the first missing part, if the request named no parts. If it is absent, upload whole parts.
+PieceLink: \`PUT\` a part in pieces of 16 KiB to 1 MiB, in order, with these headers. Add each piece's \`offset\` in the part and its \`sha256\` to the URL's query.
+PieceLink.number: The part number.
+PieceLink.offset: How many bytes of the part have arrived.
 PartLink: \`PUT\` the part's bytes to the URL, with these headers.
+PartLink.pieces: Only for the export of an import job: the link for uploading the same part in pieces.
 OpenPartsRequest.parts: At most 100 parts.
 CompleteMediaRequest.sha256: If set, it must match the hash of the uploaded parts.
 GetMediaRequest.conversationId: The message that references the file, if known. If set, no other messages are searched.
@@ -736,13 +741,13 @@ PutKeysRequest.replaceUnusedKey: The account's current key. Like \`replace\`, bu
 PutKeysResponse.packages: The number of remaining packages, excluding the last-resort package.
 GetKeysRequest.userIds: At most 200 IDs. Defaults to the caller.
 GetKeysResponse.accounts: Accounts that have no keys are omitted.
-AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Always false for bots.
+AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Unless the account is \`stranded\`, a device also counts if it has written the vault entry \`capable/<deviceId>\`. Always false for bots.
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
 AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.
-VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\` or \`keys/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
+VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\`, \`keys/\` or \`capable/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
 VaultEntry.version: Increases by one on each write.
 VaultEntry.sealed: At most 190 KiB, so that it fits in a frame even when encoded as JSON.
 PutVaultRequest.sealed: If empty, the entry is deleted.
