@@ -95,6 +95,14 @@ describe('the upload of a part', () => {
     assert.deepEqual(link.requests, [256 * KIB, MIB, MIB, 768 * KIB]);
   });
 
+  it('does not mistake a slow assembly for a slow link', async () => {
+    const link = new Link();
+    link.getFault = (size) => void (link.bytesPerMs = size === 768 * KIB ? 100 : 100_000);
+    await link.upload(2 * MIB, true);
+    await link.upload(2 * MIB);
+    assert.deepEqual(link.requests, [256 * KIB, MIB, 768 * KIB, -2 * MIB]);
+  });
+
   it('uses requests of about ten seconds at 160 kbit/s', async () => {
     const link = Object.assign(new Link(), { bytesPerMs: 20 });
     await link.upload(MIB);

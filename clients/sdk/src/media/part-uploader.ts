@@ -135,7 +135,7 @@ export class PartUploader {
   async #putWhole(part: OutgoingPart, stallMs: number): Promise<void> {
     const bytes = await part.read(0, part.sizeBytes);
     const link = await part.openWhole(await hashBytes(bytes));
-    if (link !== undefined) await this.#put(part, link, bytes, 0, stallMs);
+    if (link !== undefined) await this.#put(part, link, { bytes, offset: 0 }, stallMs);
   }
 
   async #putPieces(part: OutgoingPart, link: PieceLink, attempts: Attempts): Promise<void> {
@@ -148,7 +148,7 @@ export class PartUploader {
       const bytes = await part.read(offset, until);
       const sha256 = encodeURIComponent(toBase64(await hashBytes(bytes)));
       const url = `${link.url}?offset=${offset}&sha256=${sha256}`;
-      await this.#put(part, { ...link, url }, bytes, offset, STALL_MS);
+      await this.#put(part, { ...link, url }, { bytes, offset }, STALL_MS);
       offset = until;
     }
   }
@@ -156,8 +156,7 @@ export class PartUploader {
   async #put(
     part: OutgoingPart,
     { url, headers = [] }: PartLink,
-    bytes: Bytes,
-    offset: number,
+    { bytes, offset }: { readonly bytes: Bytes; readonly offset: number },
     stallMs: number,
   ): Promise<void> {
     const { host } = this.#server;
@@ -180,7 +179,9 @@ export class PartUploader {
         const link = { url: new URL(url, this.#server.url).href, headers };
         this.#putPart(link, bytes, { signal: request.signal, progress }).then(resolve, reject);
       });
-      this.#pace.recordSuccess(bytes.length, host.nowMs() - startMs);
+      // The time of a part's last piece includes the server's assembly of the part.
+      const isAssembled = offset > 0 && offset + bytes.length === part.sizeBytes;
+      if (!isAssembled) this.#pace.recordSuccess(bytes.length, host.nowMs() - startMs);
     } catch (thrown) {
       throwIfCanceled(part.signal);
       const isStalled = request.signal.aborted;
