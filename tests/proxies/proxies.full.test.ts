@@ -111,7 +111,8 @@ describe('a proxy configured as in the manual', () => {
     const user = await signUpSender(server.url);
     const sender = await connectSender(user, url);
     const bytes = randomBytes(9e6);
-    await sender.send(bytes).finally(() => sender.client.stop());
+    await sender.send(bytes);
+    await sender.client.stop();
     await assertDelivered(user, server.url, bytes);
   });
 

@@ -19,9 +19,10 @@ const MEGABYTES = [0.4, 3, 50];
 const [turns = '', against = ''] = process.argv.slice(2);
 
 async function startSide(hasBucket: boolean): Promise<Side> {
+  const load = (name: string): Promise<unknown> => import(getModuleUrl(`clients/sdk/dist/${name}`));
   const modules = {
-    sdk: await import(getModuleUrl('clients/sdk/dist/index.js')),
-    media: await import(getModuleUrl('clients/sdk/dist/media.js')),
+    sdk: await load('index.js'),
+    media: await load('media.js'),
   } as SdkModules;
   const store = new S3UnderTest();
   if (hasBucket) await store.start();
@@ -40,7 +41,10 @@ async function startSide(hasBucket: boolean): Promise<Side> {
       await client.stop();
       return times;
     },
-    stop: () => server.stop().finally(() => store.remove()),
+    async stop() {
+      await server.stop();
+      await store.remove();
+    },
   };
 }
 

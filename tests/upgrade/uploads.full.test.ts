@@ -38,7 +38,8 @@ describe('uploads in an upgrade from 0.5.0', () => {
   it('the current SDK uploads to the released server', async () => {
     const user = await signUpSender(server.url);
     const { client, send } = await connectSender(user, server.url);
-    await send(bytes).finally(() => client.stop());
+    await send(bytes);
+    await client.stop();
     await assertDelivered(user, server.url, bytes, released);
   });
 
@@ -68,9 +69,14 @@ describe('uploads in an upgrade from 0.5.0', () => {
     const client = createClient({ ...options, url: server.url, media: mediaFiles({ shelf, put }) });
     await client.start();
     const timeline = client.direct(user.userId).timeline();
-    await waitFor(() => timeline.get().rows.some(({ is }) => is === 'message'), 'the message', {
-      timeoutMs: 60_000,
-    }).finally(() => client.stop());
+    await waitFor(
+      () => timeline.get().rows.some((row) => row.is === 'message' && row.sequence !== undefined),
+      'the message',
+      {
+        timeoutMs: 60_000,
+      },
+    );
+    await client.stop();
     paths.delete('2');
     assert.deepEqual([...paths], ['2/pieces']);
     await assertDelivered(user, server.url, bytes, released);
@@ -79,7 +85,8 @@ describe('uploads in an upgrade from 0.5.0', () => {
   it('the released SDK uploads to the current server', async () => {
     const user = await signUpSender(server.url);
     const { client, send } = await connectSender(user, server.url, { modules: released });
-    await send(bytes).finally(() => client.stop());
+    await send(bytes);
+    await client.stop();
     await assertDelivered(user, server.url, bytes);
   });
 });
