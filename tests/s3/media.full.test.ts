@@ -135,12 +135,16 @@ function testFiles(product: S3Product): void {
 
   it('removes old pieces that no upload has cleaned up', async () => {
     const { pieces } = new S3Store(store.url, Date.now);
-    await pieces.put('orphan', 7, createRandomBytes(10));
+    const key = crypto.randomUUID();
+    await pieces.put(key, 7, createRandomBytes(10));
+    await pieces.put('chess', 1, createRandomBytes(10));
     await pieces.removeOrphans(Date.now() - 3_600_000);
-    assert.deepEqual(await pieces.list('orphan'), [{ position: 7, sizeBytes: 10 }]);
+    assert.deepEqual(await pieces.list(key), [{ position: 7, sizeBytes: 10 }]);
     await pieces.removeOrphans(Date.now() + 3_600_000);
-    assert.deepEqual(await pieces.list('orphan'), []);
-    assert.equal(await pieces.read('orphan', 7), undefined);
+    assert.deepEqual(await pieces.list(key), []);
+    assert.equal(await pieces.read(key, 7), undefined);
+    assert.equal((await pieces.list('chess'))?.length, 1, 'other data in the bucket');
+    await pieces.remove('chess', 1);
   });
 
   it('rejects tampered links', async () => {

@@ -57,6 +57,8 @@ const CHECKSUM = 'x-amz-checksum-sha256';
 /** The ID prefix that marks an upload as not using checksums, so that all nodes handle the rest of the upload the same way. */
 const UNCHECKED = 'unchecked:';
 const PIECES = 'pieces/';
+/** A bucket may hold other data under the same prefix. */
+const PIECE_KEY = /^pieces\/([\w-]+-)?[\da-f-]{36}\.\d+$/;
 const DEADLINE_MS = 20_000;
 /** Allows for the library's three attempts and the pauses between them. */
 const DEADLINES_PER_CALL = 4;
@@ -84,7 +86,7 @@ export class S3Store implements ProbedStore {
     remove: (key, position) => this.#deleteObject(toPieceKey(key, position)),
     removeOrphans: async (beforeMs) => {
       for (const { Key = '', LastModified } of (await this.#listObjects(PIECES)) ?? [])
-        if (Number(LastModified) < beforeMs) await this.#deleteObject(Key);
+        if (PIECE_KEY.test(Key) && Number(LastModified) < beforeMs) await this.#deleteObject(Key);
     },
   };
 

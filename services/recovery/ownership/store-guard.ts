@@ -86,7 +86,11 @@ export class StoreGuard {
       files && {
         begin: (key) => this.#checkFiles().then(() => files.begin(key)),
         remove: (file) => this.#checkFiles().then(() => files.remove(file)),
-        pieces: files.pieces,
+        pieces: {
+          ...files.pieces,
+          removeOrphans: (beforeMs) =>
+            this.#checkFiles().then(() => files.pieces.removeOrphans(beforeMs)),
+        },
         verifiesHashes: files.verifiesHashes.bind(files),
         limitLinkExpiry: files.limitLinkExpiry.bind(files),
         createPartLink: files.createPartLink.bind(files),
