@@ -17,6 +17,7 @@ import { MediaClient } from '../system/media-client.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { logIn, sendMessage } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { createCameraPhoto } from './camera-photos.ts';
 import {
   waitForImages,
   chooseFiles,
@@ -209,6 +210,43 @@ describe('files in a browser (R060, R061)', () => {
     await chooseFiles(ana.page, original);
     await ana.page.getByRole('switch', { name: 'Send as file', checked: false }).waitFor();
     await ana.page.locator('.staged .icon-button').click();
+  });
+
+  it('a photo shows its thumbnail, and its original loads when it is opened, also after a failure', async () => {
+    await chooseFiles(ana.page, await createCameraPhoto('camera.jpg'));
+    await sendStaged(ana.page);
+    const tile = bo.page.getByRole('button', { name: 'Photo camera.webp' });
+    const getWidth = (image: HTMLImageElement): Promise<number> =>
+      image.decode().then(() => image.naturalWidth);
+    assert.ok((await tile.locator('img:not(.tiny)').evaluate(getWidth)) <= 640);
+    await bo.device.context.route('**/v1/files/**', (route) => route.fulfill({ status: 403 }));
+    await tile.click();
+    const viewer = bo.page.locator('.viewer');
+    await viewer.getByText('The download was blocked.').waitFor();
+    await viewer.locator('.viewer-placeholder > img').waitFor();
+    await bo.device.context.unroute('**/v1/files/**');
+    await viewer.getByRole('button', { name: 'Retry' }).click();
+    assert.equal(await viewer.locator('> img').evaluate(getWidth), 2048);
+    await bo.page.keyboard.press('Escape');
+  });
+
+  it('a download can be canceled, and started again', async () => {
+    const chart = { name: 'chart.bin', mimeType: '', buffer: Buffer.from('a chart') };
+    await chooseFiles(ana.page, chart);
+    await sendStaged(ana.page);
+    await bo.device.context.route('**/v1/files/**', () => undefined);
+    const row = bo.page.locator('.document', { hasText: chart.name });
+    const requested = bo.page.waitForRequest('**/v1/files/**');
+    await row.click();
+    await requested;
+    const aborted = bo.page.waitForEvent('requestfailed');
+    await bo.page.getByRole('button', { name: 'Cancel download chart.bin' }).click();
+    await aborted;
+    await bo.device.context.unroute('**/v1/files/**');
+    await row.locator('.progress-ring').waitFor({ state: 'detached' });
+    const saving = bo.page.waitForEvent('download');
+    await row.click();
+    assert.deepEqual(readFileSync(await (await saving).path()), chart.buffer);
   });
 
   it('photos and videos that the browser cannot decode arrive as files, without their location', async () => {

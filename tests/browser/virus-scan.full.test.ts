@@ -37,6 +37,6 @@ describe('the virus scanner in a browser', () => {
     await ana.locator('.row').getByText('The virus scan failed.').waitFor();
     assert.equal(await ana.locator('.row').getByRole('button', { name: 'Send again' }).count(), 1);
     await openFromList(bob, 'Ana Ruiz');
-    await bob.locator('.picture').getByText(BLOCKED).waitFor();
+    await bob.locator('.picture + .file-problem').getByText(BLOCKED).waitFor();
   });
 });

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 634;
+export const MESSAGE_COUNT = 648;
 
 export type Messages = {
   emojiData: string;
@@ -298,6 +298,9 @@ export type Messages = {
   playbackSpeed: string;
   uploading: string;
   fileCauses: Readonly<Record<string, string>>;
+  cancelDownload: string;
+  downloaded: (done: string, size: string) => string;
+  notDownloaded: (name: string) => string;
   fileNotLoaded: string;
   saveFile: string;
   photoBefore: string;

@@ -1,5 +1,6 @@
 /** A message's attachments. Each box has its final size before any content loads, so the layout does not shift. */
 import type { Attachment, MessageRow, SendState } from '@parley/sdk';
+import type { OpenOptions } from '@parley/sdk/media';
 import {
   type CSSProperties,
   type ReactNode,
@@ -10,14 +11,14 @@ import {
 } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
-import { useToast } from '../ui/toasts.tsx';
-import { describeFileError } from './file-error.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind, getPreviewKind } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
-import { saveBlob } from './save.ts';
+import { clampRatio } from './image-size.ts';
+import { ProgressRing } from './progress-ring.tsx';
+import { useFileSave } from './use-file-save.ts';
+import { FileProblem } from './file-problem.tsx';
 import { useHost } from '../ui/host.ts';
-import { useAction } from '../ui/use-action.ts';
 import { formatSize } from '../text/file-size.ts';
 import { AudioPlayer } from './audio-player.tsx';
 import { VideoPlayer } from './video-player.tsx';
@@ -34,6 +35,9 @@ interface ItemProps extends FileRef {
   readonly tabIndex: number;
   /** Whether this is the message's only image. If it is not, the image is cropped to a square. */
   readonly isAlone: boolean;
+  /** Counts the clicks on the one retry button that the message's photos share. */
+  readonly retries: number;
+  readonly onRetry: () => void;
 }
 
 const SIDE_MAX = 320;
@@ -46,13 +50,18 @@ const FilePreview = lazyScreen(async () => (await import('./file-preview.tsx')).
 
 export function Attachments({ row, state, isActive }: AttachmentsProps): ReactNode {
   const files = row.content?.attachments ?? [];
+  const [retries, setRetries] = useState(0);
   if (row.deleted || files.length === 0) return null;
   const isAlone = files.length === 1;
   const tabIndex = isActive ? 0 : -1;
   return (
     <div className="files" data-alone={isAlone}>
       {files.map((file, index) => (
-        <AttachmentItem key={String(index)} {...{ row, index, file, isAlone, tabIndex }} />
+        <AttachmentItem
+          key={String(index)}
+          {...{ row, index, file, isAlone, tabIndex, retries }}
+          onRetry={() => setRetries(retries + 1)}
+        />
       ))}
       {state?.is === 'SENDING' && state.step === 'uploading' && (
         <UploadProgress row={row} done={state.done ?? 0} tabIndex={tabIndex} />
@@ -95,7 +104,12 @@ function AttachmentItem(given: ItemProps): ReactNode {
 function ImageAttachment(props: MediaProps): ReactNode {
   const { file, tabIndex, row, index } = props;
   const box = useRef<HTMLButtonElement>(null);
-  const { url, failure } = useOpenedFile(props, useNearViewport(box));
+  const opened = useOpenedFile(props, useNearViewport(box), 'thumbnail');
+  const { url, done, failure, isTooLarge } = opened;
+  useEffect(() => {
+    if (failure !== undefined) opened.retry();
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- only a click retries
+  }, [props.retries]);
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -112,8 +126,16 @@ function ImageAttachment(props: MediaProps): ReactNode {
         {url !== undefined && (
           <img src={url} alt="" decoding="async" draggable={false} onError={props.onUndecodable} />
         )}
-        {failure && <span className="not-loaded">{failure}</span>}
+        {done !== undefined && <ProgressRing done={done} />}
+        {(failure !== undefined || isTooLarge) && (
+          <span className="not-loaded">
+            <Icon name="down" />
+            {isTooLarge && !!file.sizeBytes && formatSize(file.sizeBytes)}
+          </span>
+        )}
+        {file.mimeType === 'image/gif' && file.thumbnail && <span className="length">GIF</span>}
       </button>
+      {!opened.isOffline && <FileProblem {...{ failure, tabIndex }} onRetry={props.onRetry} />}
       {isOpen && <Viewer row={row} index={index} onClose={() => setOpen(false)} />}
     </>
   );
@@ -134,47 +156,55 @@ function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
   const { PdfPages } = useHost();
   const files = useFiles();
   const { conversationId } = useConversationScope();
-  const notify = useToast();
-  const { run, isBusy } = useAction((error) => notify(describeFileError(error)));
+  const place = { conversationId, sequence: row.sequence ?? 0 };
+  const { done, failure, start: save, cancel } = useFileSave(file, place);
   const [isOpen, setOpen] = useState(false);
-  const load = (): Promise<Blob> =>
-    files.open(file, { conversationId, sequence: row.sequence ?? 0 });
-  const save = (): void => run(async () => saveBlob(await load(), file.name || strings.file));
+  const load = (options: OpenOptions): Promise<Blob> => files.open(file, place, options);
+  const { name = '', sizeBytes = 0 } = file;
+  const size = sizeBytes > 0 && formatSize(sizeBytes);
   const previewKind = getPreviewKind(file);
   const canPreview = previewKind === 'pdf' ? PdfPages !== undefined : previewKind !== undefined;
   return (
-    <div className="document-row">
-      <button
-        type="button"
-        className="document"
-        tabIndex={tabIndex}
-        aria-busy={isBusy}
-        onClick={save}
-      >
-        <span
-          className="document-icon"
-          aria-hidden="true"
-          data-type={/\.(\w{1,4})$/.exec(file.name ?? '')?.[1]?.toUpperCase()}
-        />
-        <span className="stack">
-          <bdi className="clip">{file.name || strings.file}</bdi>
-          {!!file.sizeBytes && <span className="muted">{formatSize(file.sizeBytes)}</span>}
-        </span>
-        <Icon name="down" />
-      </button>
-      {row.sequence !== undefined && canPreview && (
+    <>
+      <div className="document-row">
         <button
           type="button"
-          className="link-button"
+          className="document"
           tabIndex={tabIndex}
-          aria-label={`${strings.showPreview} ${file.name ?? ''}`}
-          onClick={() => setOpen(true)}
+          aria-label={done === undefined ? undefined : `${strings.cancelDownload} ${name}`}
+          // The second click of a double-click must not cancel the download.
+          onClick={done === undefined ? save : (e) => e.detail < 2 && cancel()}
         >
-          {strings.showPreview}
+          <span
+            className="document-icon"
+            aria-hidden="true"
+            data-type={/\.(\w{1,4})$/.exec(file.name ?? '')?.[1]?.toUpperCase()}
+          />
+          <span className="stack">
+            <bdi className="clip">{file.name || strings.file}</bdi>
+            {size && (
+              <span className="muted">
+                {done ? strings.downloaded(formatSize(Math.round(done * sizeBytes)), size) : size}
+              </span>
+            )}
+          </span>
+          {done === undefined ? <Icon name="down" /> : <ProgressRing done={done} canCancel />}
         </button>
-      )}
-      {isOpen && <FilePreview {...{ file, load, save }} onClose={() => setOpen(false)} />}
-    </div>
+        {row.sequence !== undefined && canPreview && (
+          <button
+            type="button"
+            className="link-button"
+            tabIndex={tabIndex}
+            aria-label={`${strings.showPreview} ${file.name ?? ''}`}
+            onClick={() => setOpen(true)}
+          >
+            {strings.showPreview}
+          </button>
+        )}
+        {isOpen && <FilePreview {...{ file, load, save }} onClose={() => setOpen(false)} />}
+      </div>
+      <FileProblem {...{ failure, tabIndex }} onRetry={save} />
+    </>
   );
 }
 
@@ -210,7 +240,7 @@ export function BlurredPreview({ file }: { file: Attachment }): ReactNode {
 function computeBoxStyle({ file, isAlone }: Pick<ItemProps, 'file' | 'isAlone'>): CSSProperties {
   const { width = 4, height = 3 } = file;
   if (!isAlone || width === 0 || height === 0) return { aspectRatio: 'var(--tile-ratio, 1)' };
-  const ratio = Math.min(3, Math.max(1 / 2.5, width / height));
+  const ratio = clampRatio({ width, height });
   const inlineSize = Math.max(SIDE_MIN, Math.min(width, SIDE_MAX, SIDE_MAX * ratio));
   return { aspectRatio: String(ratio), inlineSize: `${Math.round(inlineSize)}px` };
 }

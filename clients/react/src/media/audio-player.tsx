@@ -5,6 +5,8 @@ import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { formatDuration } from './file-kind.ts';
 import { type FileRef, useOpenedFile } from './files.tsx';
+import { FileProblem } from './file-problem.tsx';
+import { ProgressRing } from './progress-ring.tsx';
 
 interface AudioPlayerProps extends FileRef {
   readonly file: Attachment;
@@ -21,7 +23,7 @@ const SPEED_MAX = 2;
 export function AudioPlayer(props: AudioPlayerProps): ReactNode {
   const { file, tabIndex } = props;
   const [isWanted, setWanted] = useState(false);
-  const { url } = useOpenedFile(props, isWanted);
+  const { url, done, failure, retry } = useOpenedFile(props, isWanted);
   const [isPlaying, setPlaying] = useState(false);
   const [progress, setProgress] = useState(0);
   const player = useRef<HTMLAudioElement>(null);
@@ -29,52 +31,63 @@ export function AudioPlayer(props: AudioPlayerProps): ReactNode {
   const lengthMs = file.durationMs ?? 0;
   const toggle = (): void => {
     setWanted(true);
+    if (failure !== undefined) retry();
     if (isPlaying) player.current?.pause();
     else void player.current?.play().catch(() => undefined);
   };
+  const action = done === undefined ? strings.play : strings.cancelDownload;
   return (
-    <div className="sound">
-      <button
-        type="button"
-        className="sound-toggle"
-        tabIndex={tabIndex}
-        aria-label={
-          isPlaying
-            ? strings.pause
-            : `${strings.play} ${(!file.waveform && file.name) || strings.voiceMessage}`
-        }
-        onClick={toggle}
-      >
-        <Icon name={isPlaying ? 'pause' : 'play'} />
-      </button>
-      <svg
-        className="wave"
-        width={BARS * BAR_STEP}
-        height={HEIGHT}
-        viewBox={`0 0 ${BARS * BAR_STEP} ${HEIGHT}`}
-        aria-hidden="true"
-      >
-        <path d={bars.slice(0, Math.round(progress * BARS)).join('')} className="heard" />
-        <path d={bars.slice(Math.round(progress * BARS)).join('')} />
-      </svg>
-      <span className="length">
-        {formatDuration(progress > 0 ? progress * lengthMs : lengthMs)}
-      </span>
-      <SpeedButton player={player} tabIndex={tabIndex} />
-      {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- voice messages have no captions */}
-      <audio
-        ref={player}
-        src={url}
-        autoPlay
-        onError={props.onUndecodable}
-        onPlay={() => setPlaying(true)}
-        onPause={() => setPlaying(false)}
-        onEnded={() => setProgress(0)}
-        onTimeUpdate={({ currentTarget }) =>
-          setProgress(lengthMs > 0 ? Math.min(1, (currentTarget.currentTime * 1000) / lengthMs) : 0)
-        }
-      />
-    </div>
+    <>
+      <div className="sound">
+        <button
+          type="button"
+          className="sound-toggle"
+          tabIndex={tabIndex}
+          aria-label={
+            isPlaying
+              ? strings.pause
+              : `${action} ${(!file.waveform && file.name) || strings.voiceMessage}`
+          }
+          onClick={done === undefined ? toggle : (e) => e.detail < 2 && setWanted(false)}
+        >
+          {done === undefined ? (
+            <Icon name={isPlaying ? 'pause' : 'play'} />
+          ) : (
+            <ProgressRing done={done} canCancel />
+          )}
+        </button>
+        <svg
+          className="wave"
+          width={BARS * BAR_STEP}
+          height={HEIGHT}
+          viewBox={`0 0 ${BARS * BAR_STEP} ${HEIGHT}`}
+          aria-hidden="true"
+        >
+          <path d={bars.slice(0, Math.round(progress * BARS)).join('')} className="heard" />
+          <path d={bars.slice(Math.round(progress * BARS)).join('')} />
+        </svg>
+        <span className="length">
+          {formatDuration(progress > 0 ? progress * lengthMs : lengthMs)}
+        </span>
+        <SpeedButton player={player} tabIndex={tabIndex} />
+        {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- voice messages have no captions */}
+        <audio
+          ref={player}
+          src={url}
+          autoPlay
+          onError={props.onUndecodable}
+          onPlay={() => setPlaying(true)}
+          onPause={() => setPlaying(false)}
+          onEnded={() => setProgress(0)}
+          onTimeUpdate={({ currentTarget }) =>
+            setProgress(
+              lengthMs > 0 ? Math.min(1, (currentTarget.currentTime * 1000) / lengthMs) : 0,
+            )
+          }
+        />
+      </div>
+      <FileProblem {...{ failure, tabIndex }} onRetry={retry} />
+    </>
   );
 }
 

@@ -2,7 +2,7 @@
 import { strings } from '../i18n/strings.ts';
 import { describeError, getMetadata } from '../text/reason-text.ts';
 
-export function describeFileError(error: unknown, fallback?: string): string {
+export function describeFileError(error: unknown): string {
   const cause = getMetadata(error)['cause'] ?? '';
-  return strings.fileCauses[cause] ?? fallback ?? describeError(error);
+  return strings.fileCauses[cause] ?? describeError(error);
 }

@@ -1,5 +1,6 @@
 /** Shows a text file or a PDF in a dialog. Markup such as HTML and SVG is shown as its source text. */
 import type { Attachment } from '@parley/sdk';
+import type { OpenOptions } from '@parley/sdk/media';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -9,11 +10,12 @@ import { getPreviewKind } from './file-kind.ts';
 import { useHost } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
 import { formatSize } from '../text/file-size.ts';
+import { roundProgress } from './files.tsx';
 import './file-preview.css';
 
 interface FilePreviewProps {
   readonly file: Attachment;
-  readonly load: () => Promise<Blob>;
+  readonly load: (options: OpenOptions) => Promise<Blob>;
   readonly save: () => void;
   readonly onClose: () => void;
 }
@@ -42,10 +44,15 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
   const { PdfPages } = useHost();
   const [content, setContent] = useState<Content>({ is: 'loading' });
   const fail = (message: string): void => setContent({ is: 'error', message });
+  const [done, setDone] = useState(0);
   useEffect(() => {
-    readContent(file, load).then(setContent, (error: unknown) =>
-      fail(`${strings.fileNotLoaded} ${describeFileError(error)}`),
-    );
+    const canceler = new AbortController();
+    const { signal } = canceler;
+    const onProgress = (exact: number): void => setDone(roundProgress(exact));
+    readContent(file, () => load({ signal, onProgress })).then(setContent, (error: unknown) => {
+      if (!signal.aborted) fail(`${strings.fileNotLoaded} ${describeFileError(error)}`);
+    });
+    return () => canceler.abort();
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- the other fields of an existing file never change
   }, [file.mediaId]);
   const foot = (
@@ -64,6 +71,9 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
     <div role="presentation" onContextMenu={(e) => e.stopPropagation()}>
       <Sheet title={file.name || strings.file} fullScreen close={onClose} foot={foot}>
         <div className="sheet-body file-preview">
+          {content.is === 'loading' && done > 0 && (
+            <progress value={done} aria-label={strings.loading} />
+          )}
           {content.is === 'error' && <p role="alert">{content.message}</p>}
           {content.is === 'pdf' && PdfPages && <PdfPages blob={content.blob} onError={fail} />}
           {content.is === 'text' && <EncodingChoice content={content} onChange={setContent} />}

@@ -1,9 +1,9 @@
 /** Provides the file transfer client and the current conversation to all components that show or send files. */
 import type { Attachment, ConversationId, MessageRow, Timeline } from '@parley/sdk';
-import { clientFiles, type MediaFiles } from '@parley/sdk/media';
+import { clientFiles, type MediaFiles, type OpenOptions } from '@parley/sdk/media';
 import { useClient } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo, useState } from 'react';
-import { strings } from '../i18n/strings.ts';
+import { getReason } from '../text/reason-text.ts';
 import { describeFileError } from './file-error.ts';
 import { getFileKind } from './file-kind.ts';
 import { loadWithReconnects } from './load-with-reconnects.ts';
@@ -47,72 +47,120 @@ export interface FileRef {
 /** A special index that refers to the link preview's image. */
 export const LINK_PREVIEW_INDEX = -1;
 
-export interface OpenedFile {
+interface LoadState {
   /** A local object URL. Undefined until the file has been requested and loaded. */
-  readonly url: string | undefined;
+  readonly url?: string;
+  /** From 0 to 1 during a download. */
+  readonly done?: number;
   /** Explains why the file could not be loaded. */
-  readonly failure?: string | undefined;
+  readonly failure?: string;
+  /** Set with `failure` if the client was not connected. The file loads once it is. */
+  readonly isOffline?: boolean;
+  /** Set if a photo has no thumbnail, and is too large to show in its place. */
+  readonly isTooLarge?: boolean;
 }
 
-/** Opens the file as soon as it is needed. While the user's own files are uploading, the local copies are shown. */
-export function useOpenedFile({ row, index }: FileRef, isWanted: boolean): OpenedFile {
+export interface OpenedFile extends LoadState {
+  readonly retry: () => void;
+}
+
+/** Anything that loads without a click must use `thumbnail`, whose size is limited. */
+type Version = 'original' | 'thumbnail';
+
+/**
+ * Opens the file while it is wanted, and cancels the download otherwise. While the user's own files are uploading, the
+ * local copies are shown.
+ */
+export function useOpenedFile(
+  { row, index }: FileRef,
+  isWanted: boolean,
+  version: Version = 'original',
+): OpenedFile {
   const { conversationId } = useConversationScope();
   const { key, sequence = 0 } = row;
   const { attachments, card } = row.content ?? {};
   const attachment = index === LINK_PREVIEW_INDEX ? card?.picture : attachments?.[index];
-  return useFileUrl(attachment, { index, key, conversationId, sequence }, isWanted);
+  return useFileUrl(attachment, { index, key, conversationId, sequence, version }, isWanted);
 }
 
 /** Like `useOpenedFile`, for use outside a conversation. */
 export function useFileUrl(
   attachment: Attachment | undefined,
-  { index, key, conversationId, sequence }: Omit<FileLocation, 'attachment'>,
+  location: FileLocation,
   isWanted: boolean,
 ): OpenedFile {
   const files = useFiles();
   const { connection } = useClient();
-  const [opened, setOpened] = useState<OpenedFile>({ url: undefined });
+  const { index, key, conversationId, sequence } = location;
+  // The URL of a pending message's file stays in use until the sent file has loaded, but never for another file.
+  const slot = `${key} ${index}`;
+  const [state, setState] = useState<LoadState & { slot: string }>({ slot });
+  const [attempt, setAttempt] = useState(0);
   const mediaId = attachment?.mediaId;
   useEffect(() => {
     if (!isWanted || attachment === undefined) return undefined;
     let made = '';
-    let isOver = false;
-    const place = { attachment, index, key, conversationId, sequence };
+    const canceler = new AbortController();
+    const { signal } = canceler;
+    const onProgress = (exact: number): void => {
+      const done = roundProgress(exact);
+      const isKept = (old: typeof state): boolean =>
+        old.slot === slot && (old.url !== undefined || old.done === done);
+      setState((old) => (isKept(old) ? old : { slot, done }));
+    };
     const stop = loadWithReconnects(connection, async () => {
-      let failure: string | undefined;
-      const file = await loadFile(files, place).catch((error: unknown): undefined => {
-        failure = describeFileError(error, strings.fileNotLoaded);
-      });
-      if (isOver) return false;
-      if (file !== undefined) made = URL.createObjectURL(file);
-      setOpened({ url: file && made, failure });
-      return file !== undefined;
+      onProgress(0);
+      try {
+        const file = await loadFile(files, attachment, location, { signal, onProgress });
+        if (!signal.aborted) setState({ slot, url: (made = URL.createObjectURL(file)) });
+        return true;
+      } catch (error) {
+        const isTooLarge = getReason(error) === 'PAYLOAD_TOO_LARGE';
+        const isOffline = connection.get().phase !== 'live';
+        const problem = isTooLarge
+          ? { isTooLarge }
+          : { failure: describeFileError(error), isOffline };
+        if (!signal.aborted) setState({ slot, ...problem });
+        return isTooLarge;
+      }
     });
     return () => {
-      isOver = true;
+      canceler.abort();
       stop();
       if (made !== '') URL.revokeObjectURL(made);
     };
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- the other fields of an existing file never change
-  }, [files, connection, conversationId, key, mediaId, index, isWanted, sequence === 0]);
-  return opened;
+  }, [files, connection, conversationId, slot, mediaId, isWanted, sequence === 0, attempt]);
+  const retry = (): void => setAttempt((count) => count + 1);
+  return isWanted && state.slot === slot ? { ...state, retry } : { retry };
+}
+
+/** Limits the renders of a download to a hundred. */
+export function roundProgress(done: number): number {
+  return Math.floor(done * 100) / 100;
 }
 
 interface FileLocation {
-  readonly attachment: Attachment;
   readonly index: number;
   readonly key: string;
   readonly conversationId: ConversationId;
   readonly sequence: number;
+  readonly version: Version;
 }
 
-async function loadFile(files: MediaFiles, location: FileLocation): Promise<Blob> {
-  const { attachment, index, key, conversationId, sequence } = location;
+async function loadFile(
+  files: MediaFiles,
+  attachment: Attachment,
+  { index, key, conversationId, sequence, version }: FileLocation,
+  options: OpenOptions,
+): Promise<Blob> {
   const waiting = sequence === 0 ? (await files.waiting(key))[index] : undefined;
   if (waiting !== undefined) return waiting;
   // Until the message reaches the server, it does not have a sequence number that can be used to look up the file.
+  const place = { conversationId: sequence === 0 ? '' : conversationId, sequence };
+  const isThumbnail = version === 'thumbnail';
   const download = (): Promise<Blob> =>
-    files.open(attachment, { conversationId: sequence === 0 ? '' : conversationId, sequence });
+    files[isThumbnail ? 'thumbnail' : 'open'](attachment, place, options);
   if (sequence === 0 || getFileKind(attachment) !== 'picture') return download();
-  return loadPhoto(attachment, download);
+  return loadPhoto(attachment, isThumbnail, download);
 }

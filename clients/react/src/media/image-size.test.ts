@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { computeUploadSize } from './image-size.ts';
+import { computeThumbnailSize, computeUploadSize, computeVisibleSize } from './image-size.ts';
 
 describe('the size at which an image is sent', () => {
   const sent = (width: number, height: number): number[] => {
@@ -22,5 +22,20 @@ describe('the size at which an image is sent', () => {
   it('is the original if the browser could not encode the result', () => {
     assert.deepEqual(sent(900, 17_000), []);
     assert.deepEqual(sent(1280, 14_000), []);
+  });
+});
+
+describe('the size of a thumbnail', () => {
+  const small = (width: number, height: number): number[] =>
+    Object.values(computeThumbnailSize(computeVisibleSize({ width, height }), 1));
+
+  it('fills a tile on a phone, and does not enlarge the image', () => {
+    assert.deepEqual(small(4032, 3024), [640, 480]);
+    assert.deepEqual(small(300, 200), [300, 200]);
+  });
+
+  it('covers only the part of a long image that a bubble shows', () => {
+    assert.deepEqual(small(1080, 12_000), [384, 960]);
+    assert.deepEqual(small(7680, 1080), [960, 320]);
   });
 });

@@ -57,7 +57,11 @@ export function LinkPreviewText({ card }: { card: LinkCard }): ReactNode {
 
 function PreviewImage({ row, card }: { row: MessageRow; card: LinkCard }): ReactNode {
   const box = useRef<HTMLSpanElement>(null);
-  const { url } = useOpenedFile({ row, index: LINK_PREVIEW_INDEX }, useNearViewport(box));
+  const { url } = useOpenedFile(
+    { row, index: LINK_PREVIEW_INDEX },
+    useNearViewport(box),
+    'thumbnail',
+  );
   const { width = 1, height = 1 } = card.picture ?? {};
   const ratio = Math.min(RATIO_MAX, width / height);
   const style: CSSProperties = isWide(card) ? { aspectRatio: String(ratio) } : {};

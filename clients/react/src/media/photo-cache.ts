@@ -16,9 +16,13 @@ const PHOTO_BYTES_MAX = 2 * 1024 * 1024;
 const IV_BYTES = 12;
 
 /** Falls back to `download` if the photo is not stored, or if storage is unavailable or corrupt. */
-export async function loadPhoto(photo: Attachment, download: () => Promise<Blob>): Promise<Blob> {
+export async function loadPhoto(
+  photo: Attachment,
+  isThumbnail: boolean,
+  download: () => Promise<Blob>,
+): Promise<Blob> {
   // The cache is opened first, so that a download that finishes after sign-out cannot recreate it.
-  const slot = await openSlot(photo).catch(() => undefined);
+  const slot = await openSlot(getSecret(photo, isThumbnail)).catch(() => undefined);
   if (slot === undefined) return download();
   const stored = await readPhoto(slot).catch(() => undefined);
   if (stored !== undefined) return stored;
@@ -27,9 +31,19 @@ export async function loadPhoto(photo: Attachment, download: () => Promise<Blob>
   return blob;
 }
 
-async function openSlot({ mediaId, key = '' }: Attachment): Promise<CacheSlot> {
+/** A sender can pair any thumbnail with any photo, so the copy of a thumbnail depends on both. */
+function getSecret(photo: Attachment, isThumbnail: boolean): string {
+  const { mediaId, key = '', sizeBytes = Infinity, thumbnail } = photo;
+  // The server has its own thumbnail of a large unencrypted photo.
+  const isSame = thumbnail === undefined && (key !== '' || sizeBytes <= PHOTO_BYTES_MAX);
+  return isThumbnail && !isSame
+    ? JSON.stringify([mediaId, key, thumbnail?.mediaId, thumbnail?.key])
+    : `${mediaId} ${key}`;
+}
+
+async function openSlot(secret: string): Promise<CacheSlot> {
   const cache = await caches.open(PHOTO_CACHE);
-  const hash = await crypto.subtle.digest('SHA-512', new TextEncoder().encode(`${mediaId} ${key}`));
+  const hash = await crypto.subtle.digest('SHA-512', new TextEncoder().encode(secret));
   const usages: KeyUsage[] = ['encrypt', 'decrypt'];
   return {
     cache,

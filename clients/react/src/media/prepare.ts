@@ -1,4 +1,4 @@
-/** Extracts the metadata that a message needs from a selected file: its display size, a tiny preview and its duration. */
+/** Extracts the metadata that a message needs from a selected file: its display size, a tiny preview, a thumbnail and its duration. */
 import type { OutgoingFile } from '@parley/sdk';
 import { downscaler } from './downscaler.ts';
 import { getCameraKind, getFileKind } from './file-kind.ts';

@@ -7,6 +7,7 @@ import { useToast } from '../ui/toasts.tsx';
 import { describeFileError } from './file-error.ts';
 import { formatDuration } from './file-kind.ts';
 import { type FileRef, useConversationScope, useFiles, useOpenedFile } from './files.tsx';
+import { ProgressRing } from './progress-ring.tsx';
 import { usePoster } from './use-poster.ts';
 
 interface VideoPlayerProps extends FileRef {
@@ -29,11 +30,13 @@ export function VideoPlayer(props: VideoPlayerProps): ReactNode {
   const notify = useToast();
   const play = (): void => {
     setWanted(true);
+    if (opened.failure !== undefined) opened.retry();
     if (isHere) return;
     files
       .link(file, { conversationId, sequence: row.sequence ?? 0 })
       .then(setLink, (error: unknown) => notify(describeFileError(error)));
   };
+  const { done, failure } = opened;
   const url = isHere ? opened.url : link;
   const length = formatDuration(file.durationMs ?? 0);
   return (
@@ -44,12 +47,18 @@ export function VideoPlayer(props: VideoPlayerProps): ReactNode {
           type="button"
           className="play"
           tabIndex={tabIndex}
-          aria-label={`${strings.play} ${file.name ?? strings.video} ${length}`}
+          aria-label={`${done === undefined ? strings.play : strings.cancelDownload} ${file.name ?? strings.video} ${length}`}
           aria-busy={isWanted}
-          onClick={play}
+          onClick={done === undefined ? play : (e) => e.detail < 2 && setWanted(false)}
         >
-          <Icon name="play" size={28} />
-          <span className="length">{length}</span>
+          {done === undefined ? (
+            <Icon name="play" size={28} />
+          ) : (
+            <ProgressRing done={done} canCancel />
+          )}
+          <span className="length" role="status">
+            {failure ?? length}
+          </span>
         </button>
       ) : (
         // oxlint-disable-next-line jsx-a11y/media-has-caption -- user-uploaded videos have no captions

@@ -10,7 +10,9 @@ import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind } from './file-kind.ts';
 import { saveUrl } from './save.ts';
-import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
+import { FileProblem } from './file-problem.tsx';
+import { ProgressRing } from './progress-ring.tsx';
+import { type FileRef, type OpenedFile, useOpenedFile, useConversationScope } from './files.tsx';
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
 import { useRoot } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
@@ -29,7 +31,8 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
   );
   const { transform: view, reset, toggle } = gestures;
   const pictures = findImages(useStore(useConversationScope().timeline).rows);
-  const { url } = useOpenedFile(shown, true);
+  const opened = useOpenedFile(shown, true);
+  const { url } = opened;
   const name = shown.row.content?.attachments?.[shown.index]?.name || strings.photo;
   const place = pictures.findIndex(
     (one) => one.row.key === shown.row.key && one.index === shown.index,
@@ -55,7 +58,9 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
         />
         <ViewerButton icon="close" name={strings.close} onClick={close} />
       </div>
-      {url !== undefined && (
+      {url === undefined ? (
+        <Placeholder shown={shown} original={opened} />
+      ) : (
         <img
           ref={image}
           src={url}
@@ -83,6 +88,25 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
         </p>
       )}
     </ViewerDialog>
+  );
+}
+
+/** Shows the thumbnail at the photo's size while the photo downloads. */
+function Placeholder({ shown, original }: { shown: FileRef; original: OpenedFile }): ReactNode {
+  const { width, height, thumbnail } = shown.row.content?.attachments?.[shown.index] ?? {};
+  const { url } = useOpenedFile(shown, thumbnail !== undefined, 'thumbnail');
+  const { done, failure, retry } = original;
+  return (
+    <div className="viewer-placeholder">
+      {url !== undefined && <img src={url} alt="" {...{ width, height }} draggable={false} />}
+      {done !== undefined && (
+        <>
+          <ProgressRing done={done} />
+          <progress className="sr-only" value={done} aria-label={strings.loading} />
+        </>
+      )}
+      <FileProblem failure={failure} onRetry={retry} />
+    </div>
   );
 }
 

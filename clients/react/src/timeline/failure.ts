@@ -52,8 +52,9 @@ function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | unde
     return { ...known, text: `${what} ${strings.olderUnavailable}` };
   const cause = state.metadata?.['cause'] ?? '';
   const fileText = strings.fileCauses[cause];
+  const isTemporary = cause === 'scan_failed' || state.reason === 'BACKEND_UNAVAILABLE';
   if (fileText !== undefined)
-    return { ...known, retryable: cause === 'scan_failed', text: `${what} ${fileText}` };
+    return { ...known, retryable: isTemporary, text: `${what} ${fileText}` };
   // The operator's custom rules may provide a reason.
   const why = state.reason === 'MESSAGE_REFUSED' ? state.metadata?.['text'] : '';
   return {

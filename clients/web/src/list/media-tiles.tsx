@@ -25,7 +25,7 @@ function Tile({ hit, file, onOpen }: MediaTilesProps & { readonly file: Attachme
   const isNear = useNearViewport(box) && hit.channelName === undefined;
   const kind = getFileKind(file);
   const isVideo = kind === 'video';
-  const location = { conversationId, sequence, key: '', index: 0 };
+  const location = { conversationId, sequence, key: '', index: 0, version: 'thumbnail' } as const;
   const photo = useFileUrl(file, location, isNear && kind === 'picture');
   const poster = usePoster(hit, file, isNear && isVideo && file.key === undefined);
   const url = photo.url ?? poster;
