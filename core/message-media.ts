@@ -1,6 +1,6 @@
 /** The files that a message references. They are retained as long as the message and are visible to anyone who can read it. */
 interface MediaReferences<File = { readonly mediaId: string }> {
-  readonly attachments: readonly File[];
+  readonly attachments: readonly (File & { readonly thumbnail?: File | undefined })[];
   readonly card?: { readonly picture?: File | undefined } | undefined;
 }
 
@@ -16,8 +16,15 @@ export interface FileKey {
   readonly key: Uint8Array;
 }
 
+/** The one list of a message's files: each attachment followed by its thumbnail, and then the link preview's image. */
 function getMessageFiles<File>({ attachments, card }: MediaReferences<File>): File[] {
-  return card?.picture === undefined ? [...attachments] : [...attachments, card.picture];
+  const files: File[] = [];
+  for (const attachment of attachments) {
+    files.push(attachment);
+    if (attachment.thumbnail !== undefined) files.push(attachment.thumbnail);
+  }
+  if (card?.picture !== undefined) files.push(card.picture);
+  return files;
 }
 
 /** Returns the keys that a message gives for a file. Returns none for end-to-end encrypted content. */

@@ -14,7 +14,7 @@ import { CONTENT_RULES } from '../validation/content-rules.ts';
 import { checkFields } from '../validation/field-rule.ts';
 import * as limits from '../validation/limits.ts';
 import { checkPoll } from './poll.ts';
-import { checkLink, checkLinkPreview } from './reference-rules.ts';
+import { checkAttachment, checkLink, checkLinkPreview } from './reference-rules.ts';
 import { badField, uneditableField } from '../validation/field-errors.ts';
 import { toBroadcastFlag, type ContentFacts } from '../validation/content-facts.ts';
 import type { Content } from '../methods/contract.ts';
@@ -145,7 +145,7 @@ function checkMessage(message: TextMessage, field: string): Mentions {
     throw new ParleyError('BAD_TEXT', `${field} must not be empty`, { field });
   checkFields(message, CONTENT_RULES.TextMessage, field);
   for (const [i, attachment] of attachments.entries())
-    checkFields(attachment, CONTENT_RULES.Attachment, `${field}.attachments[${i}]`);
+    checkAttachment(attachment, `${field}.attachments[${i}]`);
   if (custom !== undefined) checkFields(custom, CONTENT_RULES.Custom, `${field}.custom`);
   if (message.card !== undefined) checkLinkPreview(message.card, `${field}.card`);
   checkButtons(message.buttons, hasText, `${field}.buttons`);

@@ -45,7 +45,15 @@ function isCopy(copy: TextMessage, original: TextMessage): boolean {
     copy.text?.body === original.text?.body &&
     (copy.text?.entities ?? []).every((entity) => entities.has(JSON.stringify(entity))) &&
     copy.buttons.length === 0 &&
-    isSame('attachments') &&
+    hasSameFiles(copy, original) &&
     (['card', 'custom', 'poll', 'fallback'] as const).every((part) => !copy[part] || isSame(part))
   );
+}
+
+/** A client that does not know thumbnails omits them. */
+function hasSameFiles({ attachments: copies }: TextMessage, { attachments }: TextMessage): boolean {
+  const expected = attachments.map((file, i) =>
+    copies[i]?.thumbnail === undefined ? { ...file, thumbnail: undefined } : file,
+  );
+  return JSON.stringify(copies) === JSON.stringify(expected);
 }

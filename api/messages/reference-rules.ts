@@ -21,6 +21,17 @@ export function checkLink(url: string, field: string): void {
 
 export function checkLinkPreview(card: NonNullable<TextMessage['card']>, field: string): void {
   checkFields(card, CONTENT_RULES.LinkCard, field);
-  if (card.picture !== undefined)
-    checkFields(card.picture, CONTENT_RULES.Attachment, `${field}.picture`);
+  if (card.picture === undefined) return;
+  checkFields(card.picture, CONTENT_RULES.Attachment, `${field}.picture`);
+  if (card.picture.thumbnail !== undefined)
+    throw badField(`${field}.picture.thumbnail`, 'is only allowed for attachments');
+}
+
+export function checkAttachment(file: TextMessage['attachments'][number], field: string): void {
+  checkFields(file, CONTENT_RULES.Attachment, field);
+  const { key, thumbnail } = file;
+  if (thumbnail === undefined) return;
+  checkFields(thumbnail, CONTENT_RULES.Thumbnail, `${field}.thumbnail`);
+  if (thumbnail.key.length > 0 !== key.length > 0)
+    throw badField(`${field}.thumbnail.key`, 'must be set exactly when the attachment has a key');
 }

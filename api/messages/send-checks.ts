@@ -11,6 +11,7 @@ import type { Content, GatewayContext } from '../methods/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
 import { findPollProblem, readPollShape } from './poll.ts';
+import { removeEarlyThumbnails } from './thumbnails.ts';
 import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { readMessageAt } from '../routines/read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
@@ -85,6 +86,12 @@ export function* checkSend(
     decision = yield* checkGroupMentions(send, caller, decision);
   if (isMissedCall(send.content) && decision.veto === undefined) {
     const changed = yield* silenceMissedCall(send, caller, decision.changed ?? send.content);
+    const isTextKept = decision.isTextKept ?? decision.changed === undefined;
+    if (changed !== undefined) decision = { changed, isTextKept };
+  }
+  if (send.mediaIds.length > 0 && decision.veto === undefined) {
+    const content = decision.changed ?? send.content;
+    const changed = yield* removeEarlyThumbnails(content, send.conversation, caller);
     const isTextKept = decision.isTextKept ?? decision.changed === undefined;
     if (changed !== undefined) decision = { changed, isTextKept };
   }

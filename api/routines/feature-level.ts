@@ -25,6 +25,7 @@ export const LEVEL = {
   unusedKeys: 10,
   conditionalEdits: 10,
   accountsOnlyInvites: 10,
+  thumbnails: 11,
 } as const;
 
 /** Rejects with FEATURE_DISABLED if any node is still running an older version. */

@@ -10,6 +10,7 @@ type ContentType =
   | 'Text'
   | 'Entity'
   | 'Attachment'
+  | 'Thumbnail'
   | 'Custom'
   | 'Poll'
   | 'LinkCard'
@@ -86,6 +87,15 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
     key: { maxBytes: 64 },
     digest: { maxBytes: 32 },
     waveform: { maxBytes: 100 },
+  },
+  Thumbnail: {
+    mediaId: { required: true, id: 'med' },
+    key: { maxBytes: 64 },
+    digest: { maxBytes: 32 },
+    mimeType: { required: true, enum: ['image/jpeg', 'image/png', 'image/webp'] },
+    sizeBytes: { minimum: 0, maximum: limits.THUMBNAIL_BYTES_MAX },
+    width: COUNT,
+    height: COUNT,
   },
   Custom: {
     schema: {

@@ -21,8 +21,9 @@ export const LINK_TITLE_CODE_POINTS_MAX = 300;
 export const EMOJI_CODE_POINTS_MAX = 32;
 export const EXPIRE_AFTER_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
 export const ATTACHMENTS_MAX = 10;
-/** The same number of files that an unencrypted message can reference: its attachments plus its link preview image. */
-export const ENCRYPTED_MEDIA_MAX: number = ATTACHMENTS_MAX + 1;
+/** The same number of files that an unencrypted message can reference: its attachments, their thumbnails and its link preview image. */
+export const ENCRYPTED_MEDIA_MAX: number = 2 * ATTACHMENTS_MAX + 1;
+export const THUMBNAIL_BYTES_MAX: number = 256 * 1024;
 export const PREVIEW_BYTES_MAX = 4096;
 export const CUSTOM_BYTES_MAX: number = 16 * 1024;
 export const MENTIONS_MAX = 500;

@@ -76,6 +76,8 @@ export const FEATURE_LEVEL = {
   providerChecks: 11,
   /** A send that was queued before its conversation was deleted fails. Older replicas ignore its `knownSequence`. */
   knownSequence: 11,
+  /** Attachments with thumbnails. An older node cannot decode their rows, so the proposer checks the level. */
+  thumbnails: 11,
   /** Rotation of the token signing keys. Older nodes know only one refresh token key, and never retire a key. */
   signingKeyRotation: 11,
   /** Refresh tokens can have claims for a database outage. */

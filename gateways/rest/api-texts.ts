@@ -66,7 +66,7 @@ Media.Create: Starts a file upload. The response contains an upload URL for each
 Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead. If you name no parts, the response has a link for uploading in pieces.
 Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
-Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
+Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available. Its thumbnail is deleted too, unless its message is end-to-end encrypted or you can no longer read it.
 Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
 Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
@@ -233,7 +233,7 @@ Attachment.key: The key that decrypts a file encrypted by the sender. Empty if t
 Attachment.digest: For an encrypted file, the \`sha256\` that its Media must have.
 Attachment.mimeType: The file type as declared by the sender.
 Attachment.waveform: For a voice message, up to 100 volume samples from 0 to 255, spread over its duration.
-Attachment.thumbnail: A small rendition of a photo, made by the sender, to show until the photo is opened.
+Attachment.thumbnail: A small rendition of a photo, made by the sender, to show until the photo is opened. Requires \`featureLevel\` 11.
 Thumbnail: A separate file that belongs to the same message as its attachment. It is encrypted, with its own key, exactly when the attachment is.
 Thumbnail.mimeType: \`image/jpeg\`, \`image/png\` or \`image/webp\`.
 Thumbnail.sizeBytes: The size before encryption, at most 256 KiB.
@@ -254,7 +254,7 @@ Sealed.countable: True if this counts as a message for other members.
 Sealed.welcome: For a commit that adds users, the MLSMessage that admits them.
 Sealed.previous: For a commit, the previous commit. 0 restarts the group.
 Sealed.expireAfterMs: The message is deleted for everyone this long after timeMs. 0 means never.
-Sealed.mediaIds: The files that the message references, so that they are retained as long as the message is.
+Sealed.mediaIds: The files that the message references, including thumbnails, so that they are retained as long as the message is.
 Sealed.threadRoot: A copy of the encrypted message's \`threadRoot\`, which the server needs to count and list replies.
 Sealed.threadBroadcast: A copy of the encrypted message's \`threadBroadcast\`.
 Created: Row 1 of a group.

@@ -136,6 +136,8 @@ export interface SourceFile {
   /** This field and `waveform` are base64-encoded. */
   readonly preview?: string;
   readonly waveform?: string;
+  /** The path of a thumbnail, which is not imported. */
+  readonly thumbnail?: string;
 }
 
 export interface SourceReaction {

@@ -222,7 +222,20 @@ function toExportedFile(attachment: Plain<Attachment>, named: ExportReferences):
   // Without a name, an import would use the path, which can have the name of another attachment.
   const name = attachment.name || 'file';
   const [preview, waveform] = [attachment.preview, attachment.waveform].map(base64);
-  return omitEmpty({ path, name, mimeType, width, height, durationMs, preview, waveform });
+  const thumbnail = referenceThumbnail(attachment, named);
+  const shown = { width, height, durationMs, preview, waveform, thumbnail };
+  return omitEmpty({ path, name, mimeType, ...shown });
+}
+
+/** Returns the path of the attachment's thumbnail, if it has one. A thumbnail can show something that its photo does not. */
+export function referenceThumbnail(
+  { thumbnail }: Plain<Attachment>,
+  named: ExportReferences,
+  isHeld = false,
+): string | undefined {
+  if (thumbnail === undefined) return undefined;
+  const name = `thumbnail.${thumbnail.mimeType.slice('image/'.length)}`;
+  return referenceFile({ ...thumbnail, name }, named, isHeld);
 }
 
 /**

@@ -3,7 +3,7 @@
  * format that cannot be imported. Only available to operators.
  */
 import { encodeId } from '../../core/ids.ts';
-import { referenceFile, type ExportReferences } from './conversation-lines.ts';
+import { referenceFile, referenceThumbnail, type ExportReferences } from './conversation-lines.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 export async function* exportHeldRows(
@@ -15,7 +15,9 @@ export async function* exportHeldRows(
   for await (const { sequence, senderUserId: sender, timeMs, body } of broker.listHeldRows(raw)) {
     if (sender !== '') named.people.add(sender);
     const message = body?.message;
-    const files = (message?.attachments ?? []).map((file) => referenceFile(file, named, true));
+    const files = (message?.attachments ?? [])
+      .flatMap((file) => [referenceFile(file, named, true), referenceThumbnail(file, named, true)])
+      .filter((path) => path !== undefined);
     const text = message?.text?.body;
     const record = { conversation, sequence, sender, timeMs, text, files, body };
     yield `${JSON.stringify(toJsonValue(record))}\n`;

@@ -374,7 +374,7 @@ function parseFile(file: Json): SourceFile {
   };
   for (const each of ['width', 'height', 'durationMs'] as const)
     if (getNumber(file, each) > 0) given[each] = Math.round(getNumber(file, each));
-  for (const each of ['preview', 'waveform'] as const)
+  for (const each of ['preview', 'waveform', 'thumbnail'] as const)
     if (getString(file, each) !== '') given[each] = getString(file, each);
   return given;
 }

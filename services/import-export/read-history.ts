@@ -7,6 +7,7 @@ import {
   type SkipInfo,
   type SourceConversation,
   type SourceEmoji,
+  type SourceFile,
   type SourceItem,
   type SourceMember,
   type SourceMessage,
@@ -99,8 +100,7 @@ export class ParsedHistory implements HistorySink {
       });
     this.spool.add(conversation, message);
     this.newestTimeMs = Math.max(this.newestTimeMs, Math.floor(message.timeUs / 1000));
-    for (const { path, link } of message.files)
-      if (link === undefined) this.#unused?.markUsed(path);
+    for (const file of message.files) if (file.link === undefined) this.#markUsed(file);
     this.references.add(parseReminder(message));
     this.report.add('read', countItems(message));
     for (const { emoji, people: users } of message.reactions) {
@@ -131,7 +131,12 @@ export class ParsedHistory implements HistorySink {
     this.items.push(item);
     if (item.type !== 'emoji') this.references.add(item.about);
     if (item.type === 'scheduled')
-      for (const { path } of item.content?.files ?? []) this.#unused?.markUsed(path);
+      for (const file of item.content?.files ?? []) this.#markUsed(file);
+  }
+
+  #markUsed({ path, thumbnail }: SourceFile): void {
+    this.#unused?.markUsed(path);
+    if (thumbnail !== undefined) this.#unused?.markUsed(thumbnail);
   }
 
   server(id: string): void {

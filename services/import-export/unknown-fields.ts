@@ -16,7 +16,7 @@ const LINE_FIELDS: Readonly<Record<string, ReadonlySet<string>>> = {
 const ITEM_FIELDS: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['members', toSet('id role historyFromMs')],
   ['restrictions', toSet('id removed banned mutedUntilMs')],
-  ['files', toSet('path name mimeType width height durationMs preview waveform')],
+  ['files', toSet('path name mimeType width height durationMs preview waveform thumbnail')],
   ['reactions', toSet('emoji people')],
 ]);
 

@@ -244,6 +244,12 @@ describe('attachments that a client encrypted', () => {
     );
   });
 
+  it('are scanned when they are the thumbnail of a clean file', async () => {
+    const thumbnail = { ...(await upload('VIRUS')), mimeType: 'image/webp' };
+    const attachments = [{ ...(await upload('a photo')), thumbnail }];
+    assert.equal(await post({ message: { attachments } }), INFECTED);
+  });
+
   it('are scanned when a backend sends, publishes or imports them', async () => {
     const body = { message: { attachments: [await upload('VIRUS')] } };
     const request = { conversation: 'visit', sender: `parley:${ana.userId}`, body };

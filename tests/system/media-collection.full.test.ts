@@ -132,7 +132,11 @@ describe('unreferenced files (R033)', () => {
   }
 
   /** Registers that a message is going to reference the file, and then sends that message. */
-  async function name(mediaId: string, isSent = true): Promise<void> {
+  async function name(
+    mediaId: string,
+    isSent = true,
+    attachment: object = { mediaId },
+  ): Promise<void> {
     const clientMessageId = newRawId(nowMs);
     const naming = {
       mediaIds: [mediaId],
@@ -147,7 +151,7 @@ describe('unreferenced files (R033)', () => {
         sequence: messages.length + 1,
         clientMessageId: encodeUuid(clientMessageId),
         timeMs: nowMs,
-        content: { message: { attachments: [{ mediaId }] } },
+        content: { message: { attachments: [attachment] } },
       }),
     );
   }
@@ -173,6 +177,15 @@ describe('unreferenced files (R033)', () => {
     assert.equal(await collect(), 1);
     nowMs += 2 * HOUR;
     assert.equal(await collect(), 1);
+  });
+
+  it('include a thumbnail only once its message is deleted', async () => {
+    const mediaId = await upload();
+    await name(mediaId, true, { mediaId: await upload(), thumbnail: { mediaId } });
+    assert.ok(await isThere(mediaId, 2 * DAY));
+    assert.ok(await isThere(mediaId, 8 * DAY));
+    messages.length = 0;
+    assert.ok(!(await isThere(mediaId, 8 * DAY)));
   });
 
   it('report a backlog only after a full batch', async () => {

@@ -12,6 +12,7 @@ import {
 } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 import { testUploadPieces } from './upload-pieces-contract.ts';
+import { describeThumbnails } from './thumbnail-cases.ts';
 
 const MIB = 1024 * 1024;
 
@@ -46,6 +47,7 @@ describe('files that users send (R060, R062-R066, R070)', () => {
         (name) => name.includes('.part.at'),
       ).length,
   );
+  describeThumbnails(server);
 
   it('resume a multipart upload after a disconnect without resending any part (case 59)', async () => {
     const bytes = createRandomBytes(20 * MIB);

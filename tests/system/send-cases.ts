@@ -73,6 +73,10 @@ function createMessageCases(ids: CaseIds): Record<string, SendCase> {
     ...{ mediaId, name: 'a.txt', mimeType: 'text/plain', sizeBytes: 4, width: 1, height: 2 },
     ...{ durationMs: 3, preview: 'AQ==', key: 'Ag==', digest: 'Aw==', waveform: 'BA==' },
   };
+  const thumbnail = {
+    ...{ mediaId, mimeType: 'image/webp', sizeBytes: 4, width: 1, height: 2 },
+    ...{ key: 'Ag==', digest: 'Aw==' },
+  };
   const url = 'https://example.com/';
   const custom = { schema: 'parley.call/1', data: 'e30=' };
   const origin = { timeMs: 1000, sender: 'Cem' };
@@ -93,6 +97,13 @@ function createMessageCases(ids: CaseIds): Record<string, SendCase> {
       outcome: toFormatted({ type: 'mention_group', userGroupId, userIds: [bob] }),
     },
     'a file': { body: toMessage({ attachments: [file] }) },
+    'a thumbnail': { body: toMessage({ attachments: [{ ...file, thumbnail }] }) },
+    "a stranger's thumbnail": {
+      body: toMessage({
+        attachments: [{ ...file, thumbnail: { ...thumbnail, mediaId: ids.foreignMediaId } }],
+      }),
+      outcome: 'MEDIA_UNKNOWN',
+    },
     "a stranger's file": {
       body: toMessage({ attachments: [{ mediaId: ids.foreignMediaId }] }),
       outcome: 'MEDIA_UNKNOWN',

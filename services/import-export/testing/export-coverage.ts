@@ -65,7 +65,9 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   Attachment: {
     exported: 'mediaId name width height preview mimeType durationMs waveform',
     recreated: 'key digest sizeBytes',
+    messageDetails: 'thumbnail',
   },
+  Thumbnail: 'messageDetails',
   Custom: { exported: 'schema data' },
   LinkCard: { exported: 'url title description', messageDetails: 'picture' },
   Origin: { exported: 'sender', recreated: 'timeMs' },

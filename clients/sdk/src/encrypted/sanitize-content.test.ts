@@ -31,6 +31,15 @@ describe('a decrypted message', () => {
     assert.deepEqual(message?.text?.entities, [valid]);
   });
 
+  it('keeps a thumbnail only if the envelope lists its file', () => {
+    const [mediaId = '', thumbnailId = ''] = ['1', '2'].map((digit) => `med_${digit.repeat(26)}`);
+    const attachments = [{ mediaId, thumbnail: { mediaId: thumbnailId, width: 4 } }];
+    const sanitize = (...mediaIds: string[]): unknown =>
+      sanitizeBody({ message: { attachments } }, { mediaIds }).message?.attachments;
+    assert.deepEqual(sanitize(mediaId, thumbnailId), attachments);
+    assert.deepEqual(sanitize(mediaId), [{ mediaId }]);
+  });
+
   it('has a short fallback and link preview', () => {
     const create = (text: string) => ({
       fallback: text,

@@ -26,7 +26,7 @@ export interface MediaFiles extends MediaPort {
   /**
    * Downloads and decrypts an attachment. The blob has the sender's MIME type if a browser can display that type
    * without running code, and `application/octet-stream` otherwise. The download resumes after a disconnect, and
-   * rejects once it has made no progress for about a minute.
+   * rejects once it has made no progress for 30 to 90 seconds.
    */
   open(attachment: Attachment, place: FilePlace, options?: OpenOptions): Promise<Blob>;
   /**

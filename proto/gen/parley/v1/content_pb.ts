@@ -553,7 +553,7 @@ export type Attachment = Message<"parley.v1.Attachment"> & {
   waveform: Uint8Array;
 
   /**
-   * A small rendition of a photo, made by the sender, to show until the photo is opened.
+   * A small rendition of a photo, made by the sender, to show until the photo is opened. Requires `featureLevel` 11.
    *
    * @generated from field: parley.v1.Thumbnail thumbnail = 12;
    */
@@ -846,7 +846,7 @@ export type Sealed = Message<"parley.v1.Sealed"> & {
   expireAfterMs: bigint;
 
   /**
-   * The files that the message references, so that they are retained as long as the message is.
+   * The files that the message references, including thumbnails, so that they are retained as long as the message is.
    *
    * @generated from field: repeated string media_ids = 10;
    */

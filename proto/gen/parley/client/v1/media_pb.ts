@@ -483,6 +483,7 @@ export const MediaService: GenService<{
   },
   /**
    * Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
+   * Its thumbnail is deleted too, unless its message is end-to-end encrypted or you can no longer read it.
    *
    * ```http
    * DELETE /v1/media/med_sails
