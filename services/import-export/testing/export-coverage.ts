@@ -67,7 +67,6 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
     recreated: 'key digest sizeBytes',
     messageDetails: 'thumbnail',
   },
-  Thumbnail: 'messageDetails',
   Custom: { exported: 'schema data' },
   LinkCard: { exported: 'url title description', messageDetails: 'picture' },
   Origin: { exported: 'sender', recreated: 'timeMs' },
