@@ -1,12 +1,11 @@
 /** Lets the outbox finish after the user leaves the app, and reminds the user if it cannot. */
 import type { HostPort } from '../host.ts';
 import { Cell, type Store } from '../store.ts';
-import type { Foreground } from './foreground-transport.ts';
 import type { ParleyDeviceModule } from './native-modules.ts';
 import type { PushPort } from './push-port.ts';
 
 interface BackgroundSendingDependencies {
-  readonly foreground: Foreground;
+  readonly foreground: Store<boolean>;
   readonly host: Pick<HostPort, 'after' | 'monotonicMs'>;
   readonly device: ParleyDeviceModule | null | undefined;
   readonly getPush: () => PushPort | undefined;

@@ -54,7 +54,7 @@ interface NativeFile {
   create(options: { overwrite: boolean }): void;
   copy(destination: { readonly uri: string }): Promise<void> | void;
   /** Reads and writes are synchronous before Expo SDK 58. */
-  open(mode: string): {
+  open(mode?: string): {
     offset: number | null;
     readBytes(length: number): Promise<Uint8Array<ArrayBuffer>> | Uint8Array<ArrayBuffer>;
     writeBytes(bytes: Uint8Array): Promise<void> | void;

@@ -11,7 +11,7 @@ import {
 import type { CreatePush, PushPort, PushStatus } from './push-port.ts';
 
 export interface ExpoPushOptions {
-  /** What a notification shows: `full` (the default), `sender` or `none`. */
+  /** The level of detail in a notification: `full` (the default), `sender` or `none`. */
   readonly preview?: PushTarget['preview'];
   /** The `expo-task-manager` module, which lets a closed app remove the notification of a read or deleted message. */
   readonly TaskManager?: TaskManagerModule;

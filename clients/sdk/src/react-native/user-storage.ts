@@ -1,9 +1,9 @@
 /** One user's data on the device: two SQLite databases, files, and a key in secure storage. */
 import { type SqliteConnection, sqliteStore } from '../storage/sqlite.ts';
 import type { StorePort } from '../storage/store-port.ts';
-import { DiskFiles } from './disk-files.ts';
+import { DiskFiles, type FileStorage } from './disk-files.ts';
 import { ItemDatabase } from './item-database.ts';
-import type { NativeOptions } from './session.ts';
+import type { NativeModules } from './native-modules.ts';
 import { WrappingKey } from './wrapping-key.ts';
 
 export interface DatabaseNames {
@@ -11,7 +11,11 @@ export interface DatabaseNames {
   readonly items: string;
 }
 
-export type StorageOptions = Pick<NativeOptions, 'modules' | 'files' | 'e2ee'>;
+export interface StorageOptions {
+  readonly modules: NativeModules;
+  readonly files?: boolean | FileStorage;
+  readonly e2ee?: object;
+}
 
 export class UserStorage {
   readonly store: StorePort;
