@@ -28,8 +28,10 @@ import { getNatsVersion } from './nats-server.ts';
 import {
   runAvailability,
   runBackupScale,
+  runEncryptedJoin,
   runFastUploads,
   runLogEntries,
+  runPhoneMemory,
   runMigration,
   runRegions,
   runSlowUploads,
@@ -199,6 +201,8 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
     );
   if (name === 'push-requests') return runPushRequests(options);
   if (name === 'log-entries') return runLogEntries();
+  if (name === 'phone-memory') return runPhoneMemory();
+  if (name === 'encrypted-join') return runEncryptedJoin(options);
   if (name === 'clone') return runClone();
   if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
@@ -346,6 +350,8 @@ const program: Command = new Command('bench')
       'decode-budget',
       'push-requests',
       'log-entries',
+      'phone-memory',
+      'encrypted-join',
       'versus',
       'backup-scale',
       'migrate',
@@ -526,7 +532,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, online, push-requests; fast-uploads, versus and --against in slices: ${SLICED_TURNS})`,
+      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, encrypted-join, online, push-requests; fast-uploads, versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
@@ -599,7 +605,12 @@ const program: Command = new Command('bench')
       program.error(
         'only availability and sustained take --checkout, and not with --against: remove it',
       );
-    if (['decode-budget', 'log-entries'].includes(name) && ['url', 'against'].some(isGiven))
+    if (name === 'phone-memory' && ['url', 'against'].some(isGiven))
+      program.error(`${name} starts its own server: remove --url and --against`);
+    if (
+      ['decode-budget', 'log-entries', 'encrypted-join'].includes(name) &&
+      ['url', 'against'].some(isGiven)
+    )
       program.error(`${name} runs without a server: remove --url and --against`);
     if (['team', 'node-share', 'live-search'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');

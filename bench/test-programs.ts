@@ -54,6 +54,14 @@ export function runLogEntries(): Promise<Report> {
   return runProgram('tests/sim/bench.ts', []);
 }
 
+export function runPhoneMemory(): Promise<Report> {
+  return runProgram('tests/system/react-native/memory-bench.ts', []);
+}
+
+export function runEncryptedJoin({ turns }: BenchOptions): Promise<Report> {
+  return runProgram('tests/compat/join-bench.ts', [turns]);
+}
+
 async function runProgram(path: string, values: readonly (number | string)[]): Promise<Report> {
   const args = [...getNodeArguments(path), ...values.map(String)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
