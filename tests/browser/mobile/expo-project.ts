@@ -1,7 +1,14 @@
 /** Follows docs/build/react-native.md in a new Expo project, with packages from npm. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,13 +18,17 @@ import { readBlocks } from '../guide-fixture.ts';
 
 const [install = '', account = '', app = '', views = '', build = '', password = ''] =
   readBlocks('react-native.md');
+const [addModules = '', options = '', files = ''] = readBlocks('react-native-files.md');
 const HERMES_MAGIC = 'c61fbc03c103191f';
+const MLS_TEXT = 'MLS_128_DHKEMX25519';
 
 export const GUIDE_FILES: Readonly<Record<string, string>> = {
   'account.ts': account,
   'App.tsx': app,
   'views.tsx': views,
   'password.ts': password,
+  'options.ts': options,
+  'files.ts': files,
 };
 
 export function testExpoProject(): void {
@@ -33,6 +44,7 @@ export function testExpoProject(): void {
     NODE_OPTIONS: undefined,
     EXPO_NO_TELEMETRY: '1',
     EXPO_OFFLINE: '1',
+    PARLEY: ROOT,
   };
   const run = (script: string, cwd = project): Promise<unknown> =>
     promisify(execFile)('sh', ['-ec', `exec >&2\n${script}`], { cwd, env });
@@ -42,6 +54,8 @@ export function testExpoProject(): void {
   });
 
   it('installs', () => run(install.replaceAll('~', home), ROOT));
+
+  it('adds the modules for files and encryption', () => run(addModules));
 
   it('passes strict type checking', async () => {
     for (const [name, code] of Object.entries(GUIDE_FILES))
@@ -57,5 +71,14 @@ export function testExpoProject(): void {
       assert.equal(bundle.toString('hex', 0, 8), HERMES_MAGIC);
       for (const text of ['parley.v1.json', 'parley.device', 'ExpoSQLite', 'chat-token'])
         assert.ok(bundle.includes(text), text);
+      assert.ok(!bundle.includes(MLS_TEXT), 'an app without encryption has the MLS code');
     });
+
+  it('bundles files and encryption', async () => {
+    appendFileSync(join(project, 'account.ts'), "\nexport * from './options';\n");
+    await run(exports.find((command) => command.endsWith('android')) ?? assert.fail());
+    const [path = ''] = globSync(`${project}/dist/_expo/static/js/android/*.hbc`);
+    for (const text of [MLS_TEXT, 'ParleyDevice'])
+      assert.ok(readFileSync(path).includes(text), text);
+  });
 }

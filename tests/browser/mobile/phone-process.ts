@@ -9,6 +9,7 @@ import { runInThisContext } from 'node:vm';
 import { Window } from 'happy-dom';
 import { createElement, type FunctionComponent, type ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
+import { createFileSystem } from '../../../clients/sdk/test/node-file-system.ts';
 
 export interface Reply {
   readonly value?: unknown;
@@ -41,6 +42,16 @@ const nativeModules = {
     FlatList: (props: { data: unknown[]; renderItem: (row: object) => ReactNode }) =>
       createElement('div', {}, ...props.data.map((item) => props.renderItem({ item }))),
   },
+  expo: {
+    requireOptionalNativeModule: () => ({
+      beginBackgroundTask: ignore,
+      endBackgroundTask: ignore,
+      excludeFromBackup: ignore,
+    }),
+  },
+  'expo-file-system': createFileSystem(process.cwd()),
+  'expo-task-manager': { defineTask: ignore },
+  'react-native-quick-crypto': { subtle: crypto.subtle },
   'expo-crypto': { getRandomValues: crypto.getRandomValues.bind(crypto) },
   'expo-network': {
     addNetworkStateListener: (listener: () => void) => listen('network', listener),

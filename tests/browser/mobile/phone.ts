@@ -13,7 +13,7 @@ export async function bundleApp(project: string, entry: string): Promise<string>
   const [input, file] = [join(project, 'entry.ts'), join(project, 'bundle.mjs')];
   writeFileSync(input, entry);
   symlinkSync(join(ROOT, 'node_modules/react'), join(project, 'node_modules/react'));
-  const isNative = (id: string): boolean => /^(expo-|react-native$)/.test(id);
+  const isNative = (id: string): boolean => /^(expo|react-native)(-|$)/.test(id);
   await build({
     input,
     tsconfig: false,

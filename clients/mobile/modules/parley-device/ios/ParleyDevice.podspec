@@ -1,0 +1,15 @@
+Pod::Spec.new do |s|
+  s.name             = 'ParleyDevice'
+  s.version          = '1.0.0'
+  s.summary          = 'Background tasks and backup exclusion for the Parley SDK'
+  s.license          = 'Apache-2.0'
+  s.author           = 'Parley'
+  s.homepage         = 'https://docs.expo.dev/modules/'
+  s.platforms        = { :ios => '16.4' }
+  s.swift_version    = '5.9'
+  s.source           = { git: '' }
+  s.static_framework = true
+  s.source_files     = '*.swift'
+  s.dependency 'ExpoModulesCore'
+  s.pod_target_xcconfig = { 'DEFINES_MODULE' => 'YES' }
+end
