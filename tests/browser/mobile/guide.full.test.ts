@@ -5,12 +5,13 @@
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
 import { SignJWT } from 'jose';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
@@ -33,6 +34,8 @@ const ENTRY = `
 export { default as App } from './App';
 export * from './account';
 export * from './password';
+export * from './options';
+export * from './files';
 export * from '@parley/sdk/react-native';
 import * as Crypto from 'expo-crypto';
 import * as Network from 'expo-network';
@@ -130,6 +133,8 @@ describe('a React Native app in Node', () => {
           // Only JWTs need this option.
           .replace('new TokenAccount({', "$& application: 'shop',"),
       );
+    const module = 'modules/parley-device';
+    cpSync(join(ROOT, 'clients/mobile', module), join(project, module), { recursive: true });
     app = await bundleApp(project, ENTRY);
   });
 
@@ -260,6 +265,22 @@ describe('a React Native app in Node', () => {
     await waitForText('Tunnel');
   });
 
+  it('sends and opens a file in an encrypted group, with the options of the second page', async () => {
+    const { password } = await parley.admin.createUser({ username: 'gus' });
+    await phone.launch(app);
+    await phone.evaluate(`void (staff = new PasswordAccount({ ...createOptions(modules), deviceName: 'Phone' }),
+      await (await staff.chooseServer('${proxy.url}')).logIn(${JSON.stringify({ username: 'gus', password })}),
+      { client, files, e2ee } = (await staff.load()).session)`);
+    await phone.waitFor('e2ee.state.get().phase', /ready/);
+    writeFileSync(join(folder, 'video'), 'frames');
+    await phone.evaluate(`(chat = client.encrypted.createGroup({ name: 'Trips', members: [] }),
+      timeline = chat.timeline('latest'),
+      (await sendVideo(files, chat, '${pathToFileURL(join(folder, 'video')).href}')).accepted)`);
+    await phone.waitFor('timeline.get().rows.at(-1).sequence', /\d/);
+    const uri = await phone.evaluate('openFirstFile(files, chat, timeline.get().rows.at(-1))');
+    assert.equal(readFileSync(new URL(String(uri)), 'utf8'), 'frames');
+  });
+
   it('names a missing native module and how to add it', async () => {
     await phone.launch(app);
     for (const [code, expected] of [
@@ -339,7 +360,7 @@ describe('a React Native app in Node', () => {
     await phone.evaluate(
       `(await account.chooseServer('${proxy.url}')).logIn(${JSON.stringify({ username: 'dan', password })})`,
     );
-    const open = `void ({ client, media } = (await account.load()).session,
+    const open = `void ({ client, media, files } = (await account.load()).session,
       notes = client.direct(client.me.get().userId), timeline = notes.timeline('latest'),
       readRows = () => timeline.get().rows.filter((row) => row.is === 'message'))`;
     const rows =
@@ -352,16 +373,17 @@ describe('a React Native app in Node', () => {
     await phone.waitFor(rows, /Tunnelqueued,Photo(queued|uploading)/);
     await phone.waitFor('(await media.waiting(readRows()[2].key)).length', /1/);
 
-    const current = `export * from '${ROOT}clients/mobile/src/account/account.ts';`;
+    const current = `export * from '${ROOT}clients/mobile/src/account/account.ts';
+      export const FileSystem = nativeModules['expo-file-system'];`;
     await phone.launch(await bundleApp(await installSdk(tarball, folder), current));
     await phone.evaluate(open);
     await phone.waitFor(rows, /^Earlier.*,Tunnelqueued,Photo/);
     goOnline();
     await phone.evaluate("events.emit('network', { isConnected: true })");
     await phone.waitFor(rows, /^Earlier1,Tunnel2,Photo3$/);
-    const download = `media.clearCache(), [file] = readRows()[2].content.attachments,
-      blob = await media.open(file, { conversationId: notes.id, sequence: 3 }),
-      [Boolean(file.key), Buffer.from(await blob.arrayBuffer()).toString()]`;
-    assert.deepEqual(await phone.evaluate(download), [true, 'pixels']);
+    const download = `[file] = readRows()[2].content.attachments, new FileSystem.Directory(FileSystem.Paths.cache).delete(),
+      [Boolean(file.key), await files.open(file, { conversationId: notes.id, sequence: 3 })]`;
+    const [isEncrypted, uri] = (await phone.evaluate(download)) as [boolean, string];
+    assert.deepEqual([isEncrypted, readFileSync(new URL(uri), 'utf8')], [true, 'pixels']);
   });
 });

@@ -1,10 +1,12 @@
 /** Android can recreate the root component while JavaScript keeps running, so the account lives outside it. */
-import { type NativeModules, PasswordAccount } from '@parley/sdk/react-native';
+import { expoFiles, type NativeModules, PasswordAccount } from '@parley/sdk/react-native';
 import * as Crypto from 'expo-crypto';
+import * as FileSystem from 'expo-file-system';
 import * as Network from 'expo-network';
 import * as Keychain from 'expo-secure-store';
 import * as SQLite from 'expo-sqlite';
 import { AppState, Platform } from 'react-native';
+import { ParleyDevice } from '../../modules/parley-device/index.ts';
 import { createPush } from '../push/create-push';
 
 /** Browsers have no secure storage. The web build exists for development and tests. */
@@ -17,9 +19,9 @@ const WEB_STORAGE: NativeModules['SecureStore'] = {
 const SecureStore = Platform.OS === 'web' ? WEB_STORAGE : Keychain;
 
 export const account = new PasswordAccount({
-  modules: { AppState, Crypto, Network, Platform, SecureStore, SQLite },
+  modules: { AppState, Crypto, Network, ParleyDevice, Platform, SecureStore, SQLite },
   push: createPush,
-  files: true,
+  files: expoFiles(FileSystem),
   deviceName: `Parley for ${Platform.select({ ios: 'iOS', android: 'Android', default: 'mobile' })}`,
   // Installed apps have their data in these files.
   databases: { messages: 'messages.db', items: 'app.db' },

@@ -5,6 +5,7 @@ import { useState } from 'react';
 import { Image, Platform, StyleSheet, TextInput, View } from 'react-native';
 import { type PickedPhoto, pickPhoto } from '../photos/pick-photo.ts';
 import { useName } from '../account/avatar.tsx';
+import { useSession } from '../account/session-context.ts';
 import { IconButton } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { Banner } from '../ui/screen.tsx';
@@ -29,7 +30,8 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
   const { replyTo } = draft;
   const body = text.trim();
   const canSend = body !== '' || photo !== undefined;
-  const pick = useAction(async () => setPhoto((await pickPhoto()) ?? photo));
+  const { files } = useSession();
+  const pick = useAction(async () => setPhoto((files && (await pickPhoto(files))) ?? photo));
   const send = useAction(async () => {
     conversation.send(body === '' ? {} : { text: { body } }, {
       ...(replyTo && { replyTo }),

@@ -8,13 +8,14 @@ import {
 } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 
-/** Photos are decrypted in JavaScript and held in memory. */
+/** The SDK does not download a larger photo in place of a thumbnail. */
 const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
 /** The first six bytes of "started" in base64. The other call messages offer nothing to join. */
 const CALL_STARTED = /^c3RhcnRl/;
 
-export function isPhoto({ mimeType = '', sizeBytes = 0 }: Attachment): boolean {
-  return /^image\/(jpeg|png|gif|webp)$/.test(mimeType) && sizeBytes <= PHOTO_BYTES_MAX;
+export function isPhoto({ mimeType = '', sizeBytes = 0, thumbnail }: Attachment): boolean {
+  const fits = thumbnail !== undefined || sizeBytes <= PHOTO_BYTES_MAX;
+  return fits && /^image\/(jpeg|png|gif|webp)$/.test(mimeType);
 }
 
 /** Returns the name of a feature that the message needs and the app lacks. */

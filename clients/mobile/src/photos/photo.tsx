@@ -1,7 +1,6 @@
 /** A photo in a message, and its full-screen view. */
 import type { Attachment, MessageRow } from '@parley/sdk';
 import { useConnection } from '@parley/sdk/react';
-import { encodeBlob } from '@parley/sdk/react-native';
 import { useEffect, useState } from 'react';
 import { ActivityIndicator, Image, Modal, Pressable, StyleSheet, View } from 'react-native';
 import { useSafeAreaInsets } from 'react-native-safe-area-context';
@@ -23,7 +22,7 @@ export function Photo(props: PhotoProps) {
   const colors = useColors();
   const { top } = useSafeAreaInsets();
   const [isOpen, setOpen] = useState(false);
-  const { uri, hasFailed, retry, fail } = usePhoto(props);
+  const { uri, hasFailed, retry, fail } = usePhoto(props, 'thumbnail');
   const ratio = (props.attachment.height || 3) / (props.attachment.width || 4);
   const height = Math.min(320, Math.max(96, WIDTH * ratio));
   return (
@@ -53,7 +52,7 @@ export function Photo(props: PhotoProps) {
         >
           <View style={{ flex: 1, paddingTop: top, backgroundColor: colors.canvas }}>
             <IconButton icon="close" label={strings.close} onPress={() => setOpen(false)} />
-            <Image source={{ uri }} resizeMode="contain" style={{ flex: 1 }} />
+            <FullPhoto {...props} thumbnailUri={uri} />
           </View>
         </Modal>
       )}
@@ -61,25 +60,30 @@ export function Photo(props: PhotoProps) {
   );
 }
 
+function FullPhoto({ thumbnailUri, ...props }: PhotoProps & { readonly thumbnailUri: string }) {
+  const { uri = thumbnailUri } = usePhoto(props, 'open');
+  return <Image source={{ uri }} resizeMode="contain" style={{ flex: 1 }} />;
+}
+
 /** Loads the photo, and tries again after a reconnect. */
-function usePhoto({ conversationId, row, attachment }: PhotoProps) {
-  const { media } = useSession();
+function usePhoto({ conversationId, row, attachment }: PhotoProps, method: 'thumbnail' | 'open') {
+  const { files } = useSession();
   const isLive = useConnection().phase === 'live';
-  const [state, setState] = useState<{ uri?: string; hasFailed?: boolean }>({});
+  const [state, setState] = useState<{ uri?: string; sequence?: number; hasFailed?: boolean }>({});
   const [retries, setRetries] = useState(0);
   const { key, sequence = 0 } = row;
   useEffect(() => {
-    if (state.uri !== undefined || media === undefined) return undefined;
+    // The file of a pending message is deleted when the message is sent.
+    if (state.sequence === sequence || files === undefined) return undefined;
     let isCurrent = true;
-    setState({});
+    setState(({ uri }) => (uri === undefined ? {} : { uri }));
     const load = async (): Promise<string> => {
       // The app sends one photo per message.
-      const [waiting] = sequence === 0 ? await media.waiting(key) : [];
-      const blob = waiting ?? (await media.open(attachment, { conversationId, sequence }));
-      return `data:${blob.type};base64,${await encodeBlob(blob)}`;
+      const [waiting] = sequence === 0 ? await files.waiting(key) : [];
+      return waiting ?? files[method](attachment, { conversationId, sequence });
     };
     load().then(
-      (uri) => isCurrent && setState({ uri }),
+      (uri) => isCurrent && setState({ uri, sequence }),
       () => isCurrent && setState({ hasFailed: true }),
     );
     return () => {

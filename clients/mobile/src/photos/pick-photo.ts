@@ -1,42 +1,52 @@
 /** Lets the user choose a photo, and re-encodes it as JPEG, which also removes its location and other metadata. */
 import type { OutgoingFile } from '@parley/sdk';
-import { decodeBlob } from '@parley/sdk/react-native';
+import type { NativeFiles } from '@parley/sdk/react-native';
 import { File, Paths } from 'expo-file-system';
-import { ImageManipulator, SaveFormat } from 'expo-image-manipulator';
-import { launchImageLibraryAsync } from 'expo-image-picker';
+import { ImageManipulator, type ImageResult, SaveFormat } from 'expo-image-manipulator';
+import { type ImagePickerAsset, launchImageLibraryAsync } from 'expo-image-picker';
 
 export interface PickedPhoto {
   readonly file: OutgoingFile;
+  /** The thumbnail, as a `data:` URI. */
   readonly uri: string;
 }
 
 const SIDE_PIXELS_MAX = 1600;
+const THUMBNAIL_PIXELS_MAX = 480;
 
 /** Resolves to undefined if the user cancels. */
-export async function pickPhoto(): Promise<PickedPhoto | undefined> {
+export async function pickPhoto(files: NativeFiles): Promise<PickedPhoto | undefined> {
   const asset = (await launchImageLibraryAsync({ mediaTypes: 'images' })).assets?.[0];
   if (asset === undefined) return undefined;
-  const context = ImageManipulator.manipulate(asset.uri);
+  let photo: ImageResult | undefined;
+  let thumbnail: ImageResult | undefined;
   try {
-    if (Math.max(asset.width, asset.height) > SIDE_PIXELS_MAX)
-      context.resize({ [asset.width > asset.height ? 'width' : 'height']: SIDE_PIXELS_MAX });
+    photo = await encode(asset, SIDE_PIXELS_MAX, { compress: 0.8 });
+    thumbnail = await encode(photo, THUMBNAIL_PIXELS_MAX, { compress: 0.6, base64: true });
+    const { uri, width, height } = photo;
+    const details = { name: 'photo.jpg', mimeType: 'image/jpeg', width, height, thumbnail };
+    const file = await files.attach({ uri, ...details });
+    return { file, uri: `data:image/jpeg;base64,${thumbnail.base64 ?? ''}` };
+  } finally {
+    for (const image of [asset, photo, thumbnail]) removeTemporaryFile(image?.uri ?? '');
+  }
+}
+
+async function encode(
+  { uri, width, height }: Pick<ImagePickerAsset, 'uri' | 'width' | 'height'>,
+  pixelsMax: number,
+  options: { compress: number; base64?: boolean },
+): Promise<ImageResult> {
+  const context = ImageManipulator.manipulate(uri);
+  try {
+    if (Math.max(width, height) > pixelsMax)
+      context.resize({ [width > height ? 'width' : 'height']: pixelsMax });
     const image = await context.renderAsync();
-    const {
-      uri,
-      base64 = '',
-      width,
-      height,
-    } = await image.saveAsync({ format: SaveFormat.JPEG, compress: 0.8, base64: true });
-    image.release();
-    removeTemporaryFile(uri);
-    const blob = decodeBlob({ base64, type: 'image/jpeg' });
-    return {
-      file: { blob, name: 'photo.jpg', width, height },
-      uri: `data:image/jpeg;base64,${base64}`,
-    };
+    return await image
+      .saveAsync({ format: SaveFormat.JPEG, ...options })
+      .finally(() => image.release());
   } finally {
     context.release();
-    removeTemporaryFile(asset.uri);
   }
 }
 
