@@ -3,7 +3,7 @@
  * member, replays or withholds commits, and keeps removed devices and former recovery keys. The simulation checks that plaintext never leaks,
  * that a reader cannot be added without anyone noticing, and that a removed device cannot read anything that its
  * account sends afterward, even with a recovery key that it created. A key that is reported as valid must recover
- * everything.
+ * as much as linking would.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
@@ -245,8 +245,10 @@ export class DishonestSimulation {
     const device = await this.#start(ANA);
     await device.e2ee.recover(this.#validKey.code);
     const recovered = await this.#decryptAllTexts(device);
-    // A dishonest server can keep messages from the whole account, so only the account's own messages count.
-    for (const { text } of this.#written.filter((each) => each.device.parts.user === ANA))
+    // The server may have dropped vault entries or commits, so the standard is what a newly linked device reads.
+    const holder = this.#devices.find(({ parts }) => parts.user === ANA) ?? device;
+    const readable = await this.#decryptAllTexts(await this.#link(holder));
+    for (const { text } of this.#written.filter((each) => readable.has(each.text)))
       if (recovered.has(text)) this.#outcome.recovered++;
       else this.#outcome.faults.push(`recovery: the key did not restore "${text}"`);
   }

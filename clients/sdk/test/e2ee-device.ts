@@ -104,7 +104,7 @@ export class E2eeDevice {
 
   /** Signs in again after a password reset. The storage stays, but the server assigns a new device ID. */
   signInAgain(deviceId: string): E2eeDevice {
-    this.#life++;
+    this.isRemoved = true;
     return new E2eeDevice({ ...this.parts, deviceId }, new Map(this.storage));
   }
 
