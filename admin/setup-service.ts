@@ -54,14 +54,21 @@ export class SetupService implements SetupCalls {
     const { config, origins } = this.#options.settings.live;
     if (config.passwords === 'off' || !(await this.#options.accounts().setup.isValidCode(code)))
       throw invalidLinkError();
+    const isEncryptionFixed =
+      config.encryption !== 'auto' ||
+      origins.encryptByDefault !== 'default' ||
+      config.featuresOff.includes('encryption');
     return {
       ...(origins.signup !== 'default' && { fixedSignup: config.signup }),
       ...(origins.workspaceType !== 'default' && { fixedWorkspaceType: config.workspaceType }),
+      ...(isEncryptionFixed && { isEncryptionFixed }),
     };
   }
 
   async completeSetup(request: SetupRequest, from: string): Promise<{ readonly userId: string }> {
-    const { fixedSignup, fixedWorkspaceType } = await this.checkSetup(request.code);
+    const { fixedSignup, fixedWorkspaceType, isEncryptionFixed } = await this.checkSetup(
+      request.code,
+    );
     const { setup, administration } = this.#options.accounts();
     const signup =
       fixedSignup ?? requireOneOf(request.signup, ['open', 'invite', 'closed'], 'signup');
@@ -77,6 +84,11 @@ export class SetupService implements SetupCalls {
       settings.set(
         'PARLEY_WORKSPACE_TYPE',
         requireOneOf(request.workspaceType, ['team', 'friends'], 'workspaceType'),
+      );
+    if (!isEncryptionFixed && request.encryptByDefault !== '')
+      settings.set(
+        'PARLEY_ENCRYPT_BY_DEFAULT',
+        requireOneOf(request.encryptByDefault, ['on', 'off'], 'encryptByDefault'),
       );
     const isTeam = (fixedWorkspaceType ?? request.workspaceType) === 'team';
     const profile = checkProfile(request);

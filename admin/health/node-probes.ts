@@ -30,6 +30,7 @@ import { FileProbe } from './file-probe.ts';
 import { listMailAdvice } from './mail-advice.ts';
 import { listScaleAdvice } from './scale-advice.ts';
 import { SharedResult } from './shared-result.ts';
+import { listEncryptionAdvice } from './encryption-advice.ts';
 import { listSignupAdvice } from './signup-advice.ts';
 import { probeStorage } from './storage-probe.ts';
 import { isDependencyLost } from '../../platform/system/dependency-state.ts';
@@ -115,7 +116,12 @@ export class NodeProbes {
           ...(await reuse(this.#conversion)),
           notes: isRoutine
             ? []
-            : [...outgrown, ...listSignupAdvice(config), ...(await this.#listAdvice())],
+            : [
+                ...outgrown,
+                ...listSignupAdvice(config),
+                ...listEncryptionAdvice(config),
+                ...(await this.#listAdvice()),
+              ],
         };
       }),
       runProbe(backup.periodMs > 0, () => reuse(this.#destination)),

@@ -113,7 +113,9 @@ export function getEnabledFeatures(
   { encryptionDefault }: Pick<Cluster, 'encryptionDefault'>,
 ): readonly string[] {
   const { featuresOff, presence } = config;
-  const mode = config.encryption === 'auto' ? encryptionDefault : config.encryption;
+  const isDefault = config.encryptByDefault === 'on';
+  const autoMode = isDefault ? 'on' : encryptionDefault;
+  const mode = config.encryption === 'auto' ? autoMode : config.encryption;
   const encryption = featuresOff.includes('encryption') ? 'off' : mode;
   const off: readonly string[] = [
     ...featuresOff,
@@ -127,5 +129,6 @@ export function getEnabledFeatures(
     ...(featuresOff.includes('invites') ? ['guests'] : []),
   ];
   const enabled = FEATURES.filter((name) => !off.includes(name));
+  if (isDefault && encryption === 'on') enabled.push('encryptByDefault');
   return config.roundTripMs > 0 ? [...enabled, 'regions'] : enabled;
 }

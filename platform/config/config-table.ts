@@ -514,7 +514,13 @@ export const CONFIG_TABLE = {
   ),
   encryption: choice(
     ['auto', 'optional', 'on', 'off'],
-    'End-to-end encryption (beta). `optional`: users can turn it on in a conversation. `on`: new direct conversations are also encrypted automatically. `auto`: `optional` in a new data directory, and `off` in one that was created before `optional` existed. `GET /v1/meta` lists the feature `optionalEncryption` for `optional`, and also `encryption` for `on`.',
+    'End-to-end encryption (beta). `optional`: users can turn it on in a conversation. `on`: new direct conversations are also encrypted automatically. `auto`: `on` with `PARLEY_ENCRYPT_BY_DEFAULT=on`, and otherwise `optional` in a new data directory, and `off` in one that was created before `optional` existed. `GET /v1/meta` lists the feature `optionalEncryption` for `optional`, and also `encryption` for `on`.',
+  ),
+  encryptByDefault: reloadable(
+    choice(
+      ['off', 'on'],
+      'Whether new DMs are end-to-end encrypted, and clients preselect encryption for new private groups. Existing chats do not change. `PARLEY_ENCRYPTION=optional` or `off` overrides this setting. With `on`, `GET /v1/meta` lists the features `encryption` and `encryptByDefault`.',
+    ),
   ),
   vaultBytesMax: reloadable(
     integer(

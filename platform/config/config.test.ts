@@ -222,6 +222,12 @@ describe('configuration', () => {
     assert.equal(offers({ PARLEY_ENCRYPTION: 'optional' }, 'off'), 'optionalEncryption');
     assert.equal(offers({ PARLEY_ENCRYPTION: 'on' }, 'off'), 'encryption,optionalEncryption');
     assert.equal(offers({ PARLEY_ENCRYPTION: 'off' }, 'optional'), '');
+    const byDefault = { PARLEY_ENCRYPT_BY_DEFAULT: 'on' };
+    assert.match(offers(byDefault, 'optional'), /^encryption,optionalEncryption/);
+    assert.equal(
+      offers({ ...byDefault, PARLEY_ENCRYPTION: 'optional' }, 'off'),
+      'optionalEncryption',
+    );
     assert.equal(offers({ PARLEY_FEATURES_OFF: 'encryption' }, 'optional'), '');
   });
 

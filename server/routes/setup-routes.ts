@@ -85,6 +85,7 @@ export class SetupRoutes implements HttpService {
       logo: new Uint8Array(Buffer.from(read('logo'), 'base64')),
       signup: read('signup'),
       workspaceType: read('workspaceType'),
+      encryptByDefault: read('encryptByDefault'),
     };
     return this.#calls.completeSetup(request, exchange.address);
   }

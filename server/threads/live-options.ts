@@ -32,6 +32,7 @@ const READERS = {
   channelMembersMax: 'shard',
   editWindowMs: 'shard',
   featuresOff: 'main',
+  encryptByDefault: 'main',
   vaultBytesMax: 'main',
   mediaFileBytesMax: 'main',
   mediaUserBytesMax: 'main',

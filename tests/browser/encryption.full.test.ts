@@ -293,16 +293,12 @@ describe('encrypted conversations in browsers', () => {
     await reported.waitFor({ state: 'detached' });
   });
 
-  it('give a signed-out device no new keys, and invalidate the recovery key', async () => {
+  it('give a signed-out device no new keys, and report that it knew the recovery key', async () => {
     await alice.getByRole('button', { name: 'Settings' }).click();
     await alice.getByRole('button', { name: 'Signed-in devices' }).click();
     await alice.getByRole('button', { name: 'Sign out all other devices' }).click();
-    const warning = alice.getByRole('group', {
-      name: 'Sign out and invalidate your recovery key?',
-    });
-    await warning.getByRole('button', { name: 'Sign out' }).click();
     await alice.getByText('Your encryption keys have changed').waitFor();
-    await alice.getByText('Your recovery key no longer works').waitFor();
+    await alice.getByRole('dialog').getByText('Your recovery key no longer works').waitFor();
     await alice.keyboard.press('Escape');
     await openFromList(bob, 'Alice Ray');
     await send(alice, 'after that');

@@ -101,7 +101,7 @@ export interface Info {
    * Why a direct conversation is not encrypted even though this client supports encryption. The server may not offer
    * encryption, one of this user's devices (`here`) or one of the other user's devices (`there`) may not support it, or
    * the conversation may predate encryption. `optional` means that encryption is opt-in on this server and no one has
-   * opted in.
+   * opted in, or that the other user is a bot or a guest.
    */
   readonly plainBecause?: 'server' | 'here' | 'there' | 'older' | 'optional';
   /** False while the conversation exists only on this device. */

@@ -17,6 +17,8 @@ export interface SetupRequest {
   readonly signup: string;
   /** `team` or `friends`. If empty, the server's setting stays as it is. */
   readonly workspaceType: string;
+  /** `on` or `off`. If empty, the server's setting stays as it is. */
+  readonly encryptByDefault: string;
 }
 
 export interface SetupCalls {
@@ -25,6 +27,10 @@ export interface SetupCalls {
   /** Rejects with STEP_EXPIRED unless the code is valid. Returns the choices that the operator has configured. */
   checkSetup(
     code: string,
-  ): Promise<{ readonly fixedSignup?: string; readonly fixedWorkspaceType?: string }>;
+  ): Promise<{
+    readonly fixedSignup?: string;
+    readonly fixedWorkspaceType?: string;
+    readonly isEncryptionFixed?: true;
+  }>;
   completeSetup(request: SetupRequest, address: string): Promise<{ readonly userId: string }>;
 }

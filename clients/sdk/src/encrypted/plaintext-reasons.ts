@@ -53,6 +53,9 @@ export class PlaintextReasons {
     if (!isDirect || encryption === 'mls' || features === undefined) return undefined;
     if (isEncryptionOptional(features)) return { plainBecause: 'optional' };
     if (!features.has('encryption')) return { plainBecause: 'server' };
+    // Waiting does not help with a bot or a guest, whose direct conversations are never encrypted automatically.
+    const { kind: peerKind } = client.people.known(peerUserId) ?? {};
+    if (peerKind === 'bot' || peerKind === 'guest') return { plainBecause: 'optional' };
     const here = this.#isReady(client.me(), id);
     const there = this.#isReady(peerUserId, id);
     if (here === undefined || there === undefined) return undefined;

@@ -28,6 +28,7 @@ type WorkspaceType = (typeof WORKSPACE_TYPES)[number];
 interface LinkState {
   readonly fixedSignup?: string;
   readonly fixedWorkspaceType?: WorkspaceType;
+  readonly isEncryptionFixed?: boolean;
   /** The reason why the link cannot be used. */
   readonly failure?: string;
 }
@@ -96,6 +97,7 @@ function SetupForm({ link, offersEmail, onSubmit, onExpired }: SetupFormProps): 
       name: readField(form, 'name').trim(),
       signup: readField(form, 'signup'),
       workspaceType: readField(form, 'workspaceType'),
+      encryptByDefault: readField(form, 'encryptByDefault'),
       logo: toBase64(logo),
     };
     const reject = (field: string, text: string): void => {
@@ -133,7 +135,7 @@ function SetupForm({ link, offersEmail, onSubmit, onExpired }: SetupFormProps): 
         isFirst
       />
       <LogoField url={logo} onChange={setLogo} />
-      <WorkspaceTypeField fixed={link.fixedWorkspaceType} />
+      <WorkspaceTypeFields link={link} />
       <SignupField fixed={link.fixedSignup} />
       <SettingSwitch
         label={strings.setupImport}
@@ -190,29 +192,50 @@ function AccountFields({
   );
 }
 
-function WorkspaceTypeField({ fixed }: { readonly fixed: WorkspaceType | undefined }): ReactNode {
+function WorkspaceTypeFields({ link }: { readonly link: LinkState }): ReactNode {
+  const fixed = link.fixedWorkspaceType;
   const [chosen, setChosen] = useState(fixed ?? 'team');
   return (
+    <>
+      <div className="field">
+        <label htmlFor="workspaceType">{strings.workspaceType}</label>
+        <select
+          id="workspaceType"
+          name="workspaceType"
+          className="input"
+          aria-describedby="workspaceTypeNote"
+          value={chosen}
+          disabled={fixed !== undefined}
+          onChange={({ target }) => setChosen(target.value as WorkspaceType)}
+        >
+          {WORKSPACE_TYPES.map((type) => (
+            <option key={type} value={type}>
+              {strings.workspaceTypes[type]}
+            </option>
+          ))}
+        </select>
+        <p className="note" id="workspaceTypeNote">
+          {strings.workspaceTypeNotes[chosen]} {fixed !== undefined && strings.workspaceTypeFixed}
+        </p>
+      </div>
+      {chosen === 'friends' && !link.isEncryptionFixed && <EncryptionField />}
+    </>
+  );
+}
+
+function EncryptionField(): ReactNode {
+  // Browsers can encrypt only over HTTPS, so the default would have no effect on a page without it.
+  const [isOn, setOn] = useState(isSecureContext);
+  return (
     <div className="field">
-      <label htmlFor="workspaceType">{strings.workspaceType}</label>
-      <select
-        id="workspaceType"
-        name="workspaceType"
-        className="input"
-        aria-describedby="workspaceTypeNote"
-        value={chosen}
-        disabled={fixed !== undefined}
-        onChange={({ target }) => setChosen(target.value as WorkspaceType)}
-      >
-        {WORKSPACE_TYPES.map((type) => (
-          <option key={type} value={type}>
-            {strings.workspaceTypes[type]}
-          </option>
-        ))}
-      </select>
-      <p className="note" id="workspaceTypeNote">
-        {strings.workspaceTypeNotes[chosen]} {fixed !== undefined && strings.workspaceTypeFixed}
-      </p>
+      <SettingSwitch
+        label={strings.setupEncrypt}
+        note={isSecureContext ? strings.setupEncryptNote : strings.setupEncryptNeedsHttps}
+        isOn={isOn}
+        onChange={setOn}
+      />
+      <input type="hidden" name="encryptByDefault" value={isOn ? 'on' : 'off'} />
+      {isOn && <p className="gate-notice">{strings.setupEncryptCosts}</p>}
     </div>
   );
 }

@@ -18,6 +18,7 @@ import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
+import { getPlatform, isAppInstalled } from '../status/install-offer.ts';
 import { SignInAlternatives } from './sign-in-alternatives.tsx';
 
 /** Only servers with SSO need this code. A placeholder reserves its space, so that the form does not move during a click. */
@@ -25,6 +26,10 @@ const ProviderButton = lazy(async () => {
   const { ProviderButton: button } = await import('./provider-button.tsx');
   return { default: button };
 });
+
+const InstallFirst = lazy(async () => ({
+  default: (await import('./install-first.tsx')).InstallFirst,
+}));
 
 export interface SignInProps {
   readonly auth: Auth;
@@ -185,6 +190,8 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
   const { heading, isNew, notice, terms } = props;
   const name = useWorkspace().name || 'Parley';
   const lacksCode = isNew && terms.mode === 'invite' && props.invite === undefined;
+  // The installed app could not continue with a group's link or an imported account's invitation.
+  const isOrdinarySignUp = isNew && heading === undefined && props.isAwaited !== true;
   return (
     <>
       <div className="gate-brand">
@@ -199,6 +206,11 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
       </div>
       {isNew && terms.hasUnclaimed && props.isAwaited !== true && (
         <p className="gate-notice">{strings.importNotice}</p>
+      )}
+      {isOrdinarySignUp && isSecureContext && getPlatform() === 'ios' && !isAppInstalled() && (
+        <Suspense fallback={<p className="gate-notice">{'\u00a0'}</p>}>
+          <InstallFirst isInvited={props.invite !== undefined} />
+        </Suspense>
       )}
       {lacksCode && <p className="gate-notice">{strings.inviteOnlyNotice}</p>}
       {isNew && terms.check === 'approval' && props.invite === undefined && (

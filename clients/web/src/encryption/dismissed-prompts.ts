@@ -8,8 +8,9 @@ const KEYS: Readonly<Record<Prompt, string>> = {
   recovery: 'parley.ask-recovery',
 };
 
-const DISMISSED_KEY = 'parley.dismissed-devices';
-const DISMISSED_MAX = 50;
+/** The devices that the user does not want to link, and the chats that they know to be unencrypted. */
+const LISTS = { devices: 'parley.dismissed-devices', chats: 'parley.dismissed-chats' } as const;
+const DISMISSED_MAX = 200;
 
 export function isPromptDismissed(question: Prompt): boolean {
   return preferences.get(KEYS[question]) === 'off';
@@ -19,21 +20,18 @@ export function dismissPrompt(question: Prompt): void {
   preferences.set(KEYS[question], 'off');
 }
 
-export function isDeviceDismissed(deviceId: string): boolean {
-  return readDismissedDevices().includes(deviceId);
+export function isIdDismissed(list: keyof typeof LISTS, id: string): boolean {
+  return readDismissedIds(list).includes(id);
 }
 
-/** Records that the user does not want to be prompted again about linking the given device. */
-export function dismissDevice(deviceId: string): void {
-  const ids = [...readDismissedDevices(), deviceId].slice(-DISMISSED_MAX);
-  preferences.set(DISMISSED_KEY, ids.join(' '));
+export function dismissId(list: keyof typeof LISTS, id: string): void {
+  preferences.set(LISTS[list], [...readDismissedIds(list), id].slice(-DISMISSED_MAX).join(' '));
 }
 
-function readDismissedDevices(): string[] {
-  return preferences.get(DISMISSED_KEY)?.split(' ') ?? [];
+function readDismissedIds(list: keyof typeof LISTS): string[] {
+  return preferences.get(LISTS[list])?.split(' ') ?? [];
 }
 
 export function clearDismissals(): void {
-  preferences.set(DISMISSED_KEY, null);
-  for (const key of Object.values(KEYS)) preferences.set(key, null);
+  for (const key of Object.values({ ...KEYS, ...LISTS })) preferences.set(key, null);
 }

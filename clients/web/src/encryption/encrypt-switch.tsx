@@ -1,5 +1,6 @@
 /** The toggle that enables encryption for a new group, along with an explanation. */
 import type { User } from '@parley/sdk';
+import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -23,17 +24,23 @@ interface EncryptChoice {
 export function useEncryptChoice(picked: readonly User[], isGroup: boolean): EncryptChoice {
   const { phase } = useEncryption();
   const hasChats = useHasEncryptedChats();
-  const [isOn, setOn] = useState(false);
+  const isDefault = useStore(useClient().features)?.has('encryptByDefault') === true;
+  const [chosen, setOn] = useState<boolean>();
+  const isOn = chosen ?? (isDefault && phase !== 'off');
   const isLoaded = useEncryptionCode(isGroup);
   // The choice never disappears while it is on, which would create an unencrypted group.
   const mayChoose =
-    isGroup && isLoaded && (isOn || phase === 'ready' || (phase === 'locked' && !hasChats));
+    isGroup &&
+    (isLoaded || isOn) &&
+    (isOn || phase === 'ready' || (phase === 'locked' && (isDefault || !hasChats)));
   const encrypted = mayChoose && isOn;
   const isUnlocking = useUnlockIfUnused(encrypted);
   const missing = useMissingKeys(picked, encrypted);
   const warning = useLockoutWarning(encrypted ? picked.map(({ userId }) => userId) : []);
-  const locked = isUnlocking ? strings.oneMoment : strings.linkToEncrypt;
-  const inTheWay = encrypted && phase === 'locked' ? locked : missing;
+  const obstacle = phase === 'locked' ? strings.linkToEncrypt : missing;
+  const isWaiting = !isLoaded || (phase === 'locked' && isUnlocking);
+  const advice = obstacle && `${obstacle} ${strings.orTurnOffEncryption}`;
+  const inTheWay = encrypted ? (isWaiting ? strings.oneMoment : advice) : undefined;
   const field = mayChoose ? (
     <>
       <SettingSwitch

@@ -26,7 +26,7 @@ export function EncryptionPage(): ReactNode {
 }
 
 function RecoverySection(): ReactNode {
-  const { hasRecovery } = useEncryption();
+  const { hasRecovery, recoveryProblem } = useEncryption();
   const [isMade, setMade] = useState(false);
   return (
     <section className="section" aria-labelledby="recovery-title">
@@ -35,7 +35,9 @@ function RecoverySection(): ReactNode {
         <NewRecoveryCode />
       ) : (
         <>
+          {recoveryProblem === 'invalidated' && <p className="error">{strings.codeEnded}</p>}
           <p className="note">{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</p>
+          {recoveryProblem === 'legacy' && <p className="note">{strings.recoveryLegacy}</p>}
           <button
             type="button"
             className={hasRecovery ? 'button' : 'button primary'}

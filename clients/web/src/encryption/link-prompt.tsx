@@ -2,7 +2,7 @@
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { dismissDevice, isDeviceDismissed } from './dismissed-prompts.ts';
+import { dismissId, isIdDismissed } from './dismissed-prompts.ts';
 import {
   EncryptionContext,
   useEncryption,
@@ -24,7 +24,7 @@ export function LinkPrompt({ children }: { children: ReactNode }): ReactNode {
   const show = useEncryptionSheet();
   if (device === undefined) return children;
   const dismiss = (): void => {
-    dismissDevice(device.deviceId);
+    dismissId('devices', device.deviceId);
     setDevice(undefined);
   };
   const text = strings.deviceWantsLink(device.name);
@@ -65,7 +65,7 @@ function useWaitingDevice(): [WaitingDevice | undefined, (device: undefined) => 
       const waiting = await findWaitingDevices(client, endToEnd).catch(() => undefined);
       isChecking = false;
       if (waiting !== undefined && !signal.aborted)
-        setDevice(waiting.find(({ deviceId }) => !isDeviceDismissed(deviceId)));
+        setDevice(waiting.find(({ deviceId }) => !isIdDismissed('devices', deviceId)));
     };
     const onActivity = (): void => {
       if (performance.now() - checkedMs > ACTIVITY_CHECK_MS) void check();

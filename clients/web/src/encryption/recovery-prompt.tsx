@@ -1,6 +1,6 @@
 /**
- * Suggests creating a recovery key once the user has encrypted messages that could be lost. Otherwise renders its
- * children, which contain the other prompts.
+ * Suggests creating a recovery key once the user has encrypted messages that could be lost, and reports an invalidated
+ * key until it is replaced. Otherwise renders its children, which contain the other prompts.
  */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
@@ -11,14 +11,29 @@ import { useEncryption } from '@parley/react/internal/encryption/use-encryption.
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
 
 export function RecoveryPrompt({ children }: { children: ReactNode }): ReactNode {
-  const { phase, hasRecovery } = useEncryption();
+  const { phase, hasRecovery, recoveryProblem } = useEncryption();
   const [isOff, setOff] = useState(() => isPromptDismissed('recovery'));
+  if (phase === 'ready' && recoveryProblem === 'invalidated') return <InvalidatedBanner />;
   if (phase !== 'ready' || hasRecovery || isOff) return children;
   const never = (): void => {
     dismissPrompt('recovery');
     setOff(true);
   };
   return <RecoveryBanner onDismiss={never}>{children}</RecoveryBanner>;
+}
+
+function InvalidatedBanner(): ReactNode {
+  const show = useEncryptionSheet();
+  return (
+    <div className="ask" role="group" aria-label={strings.recoveryCode}>
+      <p>
+        {strings.codeEnded} <span className="ask-more">{strings.codeEndedMore}</span>
+      </p>
+      <button type="button" className="button pill" onClick={() => show('recovery')}>
+        {strings.makeCode}
+      </button>
+    </div>
+  );
 }
 
 function RecoveryBanner({

@@ -6,6 +6,8 @@ import { type ReactNode, useCallback, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
+import { getPlatform, isAppInstalled } from '../status/install-offer.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';
 import { GroupedCode } from './grouped-code.tsx';
@@ -62,7 +64,7 @@ function LinkWithScanned({ code, onCancel }: { code: string; onCancel: () => voi
 
 export function Unlock(): ReactNode {
   const endToEnd = useEndToEnd();
-  const { hasRecovery } = useEncryption();
+  const { hasRecovery, recoveryProblem } = useEncryption();
   const [way, setWay] = useState<'recovery' | 'reset' | undefined>(undefined);
   const isOnlyDevice = useHasOtherLinkedDevice(true) === false;
   return (
@@ -71,6 +73,7 @@ export function Unlock(): ReactNode {
         {strings.unlockWhy} {isOnlyDevice ? strings.noLinkedDevice : strings.scanWithExisting}
       </p>
       {!isOnlyDevice && <DeviceCode />}
+      {recoveryProblem === 'invalidated' && <p>{strings.codeEnded}</p>}
       {isOnlyDevice && !hasRecovery && <p>{strings.resetWithoutCode}</p>}
       {way === 'recovery' && (
         <CodeForm
@@ -119,6 +122,7 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
           <LinkQr action="approve" code={code} />
           <p className="note">{strings.linkSteps}</p>
           <GroupedCode text={code} size={4} columns={4} />
+          {getPlatform() === 'ios' && <SamePhoneSteps code={code} />}
         </>
       ) : (
         <p>{strings.approveOnOtherDevice}</p>
@@ -131,6 +135,19 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
         <ErrorMessage text={problem} onRetry={link.reload} />
       )}
     </section>
+  );
+}
+
+/** On iOS, Safari and the Home Screen app have separate storage, and a phone cannot scan its own screen. */
+function SamePhoneSteps({ code }: { code: string }): ReactNode {
+  const copy = useCopy();
+  return (
+    <>
+      <p className="note">{isAppInstalled() ? strings.linkFromSafari : strings.linkFromApp}</p>
+      <button type="button" className="button" disabled={code === ''} onClick={() => copy(code)}>
+        {strings.copyLinkCode}
+      </button>
+    </>
   );
 }
 

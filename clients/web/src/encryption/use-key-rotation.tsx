@@ -14,8 +14,6 @@ import { useAction } from '@parley/react/internal/ui/use-action.ts';
 interface Rotation {
   readonly removed: RemovedDevices;
   readonly wasReady: boolean;
-  /** True if the rotation invalidates a recovery key. */
-  readonly endsCode: boolean;
 }
 
 export function useKeyRotation(): [
@@ -25,7 +23,7 @@ export function useKeyRotation(): [
 ] {
   const endToEnd = useContext(EncryptionContext);
   const { userId } = useMe();
-  const { hasRecovery, phase } = useEncryption();
+  const { hasRecovery, recoveryProblem, phase } = useEncryption();
   const hasChats = useHasEncryptedChats();
   const show = useEncryptionSheet();
   const [rotation, setRotation] = useState<Rotation>();
@@ -33,13 +31,14 @@ export function useKeyRotation(): [
   const change = (removed: RemovedDevices): void => {
     if (endToEnd === undefined) return;
     const wasReady = phase === 'ready';
-    setRotation({ removed, wasReady, endsCode: wasReady && hasRecovery });
+    setRotation({ removed, wasReady });
     // This fails on a locked device, but records the removed devices and leaves the rotation pending.
     run(() => rotateKeys(endToEnd, userId, removed), removed);
   };
-  const isCodeMissing = rotation?.endsCode === true && !isBusy && !error && !hasRecovery;
+  const isCodeMissing =
+    rotation?.wasReady === true && !isBusy && !error && recoveryProblem === 'invalidated';
   // Do not report the rotation to a user who has never used encryption.
-  const isRelevant = hasChats || hasRecovery || rotation?.endsCode;
+  const isRelevant = hasChats || hasRecovery || recoveryProblem !== undefined;
   return [rotation && isRelevant ? renderStatus(rotation) : null, change, isCodeMissing];
 
   function renderStatus({ removed, wasReady }: Rotation): ReactNode {

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 787;
+export const MESSAGE_COUNT = 802;
 
 export type Messages = {
   opening: string;
@@ -52,6 +52,14 @@ export type Messages = {
   invitationCode: string;
   invitationNote: string;
   inviteOnlyNotice: string;
+  installBeforeSignUp: {
+    title: string;
+    why: string;
+    copied: string;
+    add: string;
+    open: string;
+    paste: string;
+  };
   typeCode: string;
   typePassword: string;
   badUsername: string;
@@ -289,8 +297,6 @@ export type Messages = {
   cannotApproveHere: string;
   otherDevices: string;
   otherDevicesNote: string;
-  askSignOutEndsCode: string;
-  askSignOutEndsCodeMore: string;
   askSignOutLosesKeys: string;
   askSignOutLosesKeysMore: string;
   signOutAnyway: string;
@@ -311,7 +317,14 @@ export type Messages = {
   keysChanged: string;
   keysNotChanged: string;
   codeEnded: string;
-  passwordEndsCode: string;
+  codeEndedMore: string;
+  recoveryLegacy: string;
+  orTurnOffEncryption: string;
+  linkToStart: string;
+  encryptInDetails: string;
+  linkFromSafari: string;
+  linkFromApp: string;
+  copyLinkCode: string;
   noDms: string;
   dueReminders: {
     due: string;
@@ -780,6 +793,10 @@ export type Messages = {
     friends: string;
   };
   workspaceTypeFixed: string;
+  setupEncrypt: string;
+  setupEncryptNote: string;
+  setupEncryptNeedsHttps: string;
+  setupEncryptCosts: string;
   whoCanSignUp: string;
   signupChoices: {
     invite: string;

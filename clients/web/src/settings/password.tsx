@@ -23,7 +23,7 @@ interface FieldError {
 export function Password({ auth, onDone }: PasswordProps): ReactNode {
   const old = useRef<HTMLInputElement>(null);
   const [isDone, setDone] = useState(false);
-  const { phase, hasRecovery } = useEncryption();
+  const { phase } = useEncryption();
   const [keyStatus, changeKeys, isCodeMissing] = useKeyRotation();
   const { submit, error: fieldError } = useAction((error): FieldError => {
     const isOld = getReason(error) === 'LOGIN_FAILED';
@@ -73,7 +73,6 @@ export function Password({ auth, onDone }: PasswordProps): ReactNode {
         </p>
       </div>
       {fieldError?.isOld === false && <ErrorMessage text={fieldError.text} />}
-      {hasRecovery && <p>{strings.passwordEndsCode}</p>}
       <button type="submit" className="button primary">
         {strings.changePassword}
       </button>

@@ -1,8 +1,7 @@
 /** Lists the user's sessions, and signs out one device or all other devices. */
 import type { Devices, EndToEnd, Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useContext, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { type ReactNode, useCallback, useContext } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import {
   EncryptionContext,
@@ -17,9 +16,8 @@ import { revokeSessions, removeDevices, withKeyHolders } from './revoke-sessions
 
 export function Sessions(): ReactNode {
   const client = useClient();
-  const { phase, hasRecovery } = useEncryption();
+  const { phase } = useEncryption();
   const hasKeys = phase !== 'off';
-  const [confirming, setConfirming] = useState<readonly Session[] | undefined>(undefined);
   const endToEnd = useContext(EncryptionContext);
   const [keyStatus, changeKeys] = useKeyRotation();
   const load = useCallback(
@@ -39,22 +37,6 @@ export function Sessions(): ReactNode {
       // them now.
       update(() => all.filter(({ deviceId }) => !removed.includes(deviceId)));
     }, ended);
-  // Signing out a device rotates the account's keys, which invalidates the recovery key.
-  const requestRevoke = (ended: readonly Session[]): void =>
-    hasRecovery ? setConfirming(ended) : end(ended);
-  if (confirming !== undefined)
-    return (
-      <InlineConfirm
-        question={strings.askSignOutEndsCode}
-        follows={strings.askSignOutEndsCodeMore}
-        yes={strings.signOut}
-        onCancel={() => setConfirming(undefined)}
-        onConfirm={() => {
-          setConfirming(undefined);
-          end(confirming);
-        }}
-      />
-    );
   const others = (sessions ?? []).filter((session) => session.current !== true);
   return (
     <>
@@ -65,7 +47,7 @@ export function Sessions(): ReactNode {
           <SessionItem
             key={session.sessionId || session.deviceId}
             session={session}
-            revoke={() => requestRevoke([session])}
+            revoke={() => end([session])}
           />
         ))}
       </ul>
@@ -74,7 +56,7 @@ export function Sessions(): ReactNode {
       )}
       {keyStatus}
       {others.length > 0 && (
-        <button type="button" className="button danger" onClick={() => requestRevoke(others)}>
+        <button type="button" className="button danger" onClick={() => end(others)}>
           {strings.signOutOthers}
         </button>
       )}

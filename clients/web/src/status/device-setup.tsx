@@ -9,16 +9,8 @@ import { readSession } from '../account/session-store.ts';
 import { useWorkspace } from '../account/workspace.ts';
 import { strings } from '../i18n/strings.ts';
 import { waitForWorker } from '../worker/activation.ts';
-import { installation } from './install-offer.ts';
+import { getPlatform, installation, isAppInstalled } from './install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
-
-export function getPlatform(): 'ios' | 'android' | 'desktop' {
-  const { userAgent, maxTouchPoints } = navigator;
-  // An iPad presents itself as a Mac.
-  if (/iPhone|iPad/.test(userAgent) || (userAgent.includes('Macintosh') && maxTouchPoints > 1))
-    return 'ios';
-  return userAgent.includes('Android') ? 'android' : 'desktop';
-}
 
 export function DeviceSetup(): ReactNode {
   const text = strings.deviceSetup;
@@ -27,10 +19,7 @@ export function DeviceSetup(): ReactNode {
   const state = useNotificationState();
   const platform = getPlatform();
   const { offer } = installation;
-  const isInstalled =
-    installation.isDone === true ||
-    matchMedia('(display-mode: standalone)').matches ||
-    ('standalone' in navigator && navigator.standalone === true);
+  const isInstalled = isAppInstalled();
   const install = (): void => {
     // An offer works only once. The browser's menu remains.
     installation.offer = undefined;

@@ -3,11 +3,13 @@ import { type ReactNode, useState, useSyncExternalStore } from 'react';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { DirectChatPrompt } from '../encryption/direct-chat-prompt.tsx';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationSearch } from '../list/user-search.ts';
-import { DeviceSetup, getPlatform } from './device-setup.tsx';
+import { DeviceSetup } from './device-setup.tsx';
+import { getPlatform } from './install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
 const KEY = 'parley.ask-setup';
@@ -39,7 +41,7 @@ export function ConversationCard(): ReactNode {
   const [sheet, open] = useSetupSheet();
   return (
     <>
-      {isShown && <PhoneCard onOpen={open} />}
+      <DirectChatPrompt>{isShown && <PhoneCard onOpen={open} />}</DirectChatPrompt>
       {sheet}
     </>
   );
