@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId } from '../../core/ids.ts';
+import { decodeId, encodeId } from '../../core/ids.ts';
 import { QUERY } from '../../core/query.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -118,6 +118,24 @@ describe('gateway', () => {
     ann.sendFrame({ id: 7, call: { method: 'Sync.ListConversations', request: {} } });
     await waitFor(() => ann.batches.join('').includes('"id":7,"result"'));
     assert.equal(ann.code, 0);
+  });
+
+  it('does not list an app in the background as a live device, so that it gets pushes', async () => {
+    running = runGateway();
+    const { token, userId } = running.identity.person('ann');
+    const user = decodeId('usr', userId) ?? assert.fail();
+    const countLive = (): number => running.gateway.getLiveDevices([user]).length;
+    const phone = new MemorySocket('json');
+    phone.events = running.gateway.accept(phone, undefined);
+    phone.sendFrame({ id: 1, hello: { token, features: ['background'] } });
+    await waitFor(() => phone.batches.length > 0);
+    assert.equal(countLive(), 0);
+    assert.match(phone.batches.join(''), /"takesBackground":true/);
+    phone.sendFrame({ focus: {} });
+    assert.equal(countLive(), 1);
+    phone.sendFrame({ focus: { background: true } });
+    phone.sendFrame({ ping: {} });
+    assert.equal(countLive(), 0);
   });
 
   it('encodes a row once per format and passes the same bytes to every socket', async () => {

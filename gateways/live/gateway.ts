@@ -280,14 +280,14 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   /**
    * Returns the given users' devices that are connected to this gateway, with the time since each device last sent data
-   * and since it was last used.
+   * and since it was last used. Omits apps in the background, because they need push notifications.
    */
   getLiveDevices(users: readonly Uint8Array[]): readonly LiveConnection[] {
     const nowMs = this.nowMs();
     return users.flatMap((user) =>
       this.#routes.getByUser(user).flatMap(({ protocol, heardMs, usedMs }) => {
         const { device } = protocol.caller ?? {};
-        if (device === undefined) return [];
+        if (device === undefined || protocol.isInBackground) return [];
         return [{ user, device, heardMs: nowMs - heardMs, usedMs: nowMs - usedMs }];
       }),
     );

@@ -822,12 +822,13 @@ ServerFrame.unavailable: Replaces the previous \`unavailable\` frame. Empty once
 ServerFrame.hint: Requires \`hints\`.
 ServerFrame.progress: Requires \`progress\`.
 Hello.push: One of: full, heads.
-Hello.features: The optional protocol features that the client supports: partialSync, hints, progress, previews. Unknown names are ignored.
+Hello.features: The optional protocol features that the client supports: partialSync, hints, progress, previews. Unknown names are ignored. \`background\` starts the connection as if \`Focus.background\` were set.
 Resume.cursors: At most 50 cursors.
 Ready.epoch: The cluster's epoch, for use in cursors.
 Ready.takesOutage: True if the server accepts \`outage\` frames.
 Ready.partialSync: True if \`hello\` requested \`partialSync\`. The server then sends \`unavailable\` frames and accepts \`allowPartial\`.
 Ready.progress: True if the client requested \`progress\` and the server supports it.
+Ready.takesBackground: True if the server accepts \`Focus.background\`.
 Call: Calls a unary method by its short name, such as \`Messages.List\`. \`request\` uses the frame's own encoding: inline for JSON, and bytes for protobuf.
 Receipts: Contains one of peer, counts, me or thread.
 ThreadUpdate: A thread's current state as you see it. Your devices receive it after you call \`Threads.Update\`, when a thread that you follow gets a reply, and when a reply is deleted from any thread that you can read. It follows the row that caused it. It is not repeated after a disconnect, so call \`Threads.List\` when you reconnect.
@@ -838,6 +839,7 @@ Typing.preview: Set by the server, in which case \`state\` applies only to this 
 TypingPreview: The unfinished text of a message. The row with the same sender and \`clientMessageId\` replaces it.
 TypingPreview.offset: The number of UTF-16 code units to keep from the text that this connection has received: all of them, or 0.
 TypingPreview.markdown: The text that follows \`offset\`.
+Focus.background: True while the app is in the background. The device then gets push notifications as if it were disconnected. Send it only to servers that set \`takesBackground\`.
 UserPresence.status: One of: online, away, busy, offline. For the caller's own account, this is the status that they set: online, away, busy or invisible.
 UserPresence.updateTimeMs: When the User was last updated. A client with an older value should fetch the user again.
 Contacts: The caller's contacts that changed, on this device or another.

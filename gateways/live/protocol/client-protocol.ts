@@ -77,6 +77,7 @@ export class ClientProtocol {
   #wantsHints = false;
   #wantsProgress = false;
   #wantsPreviews = false;
+  #isInBackground = false;
   #phase: Phase = 'new';
   #admitted: AdmittedState | undefined;
   #earlyFrames: ClientFrame[] = [];
@@ -107,6 +108,11 @@ export class ClientProtocol {
 
   get wantsHints(): boolean {
     return this.#wantsHints;
+  }
+
+  /** True while the client reports that its user cannot see what it receives. */
+  get isInBackground(): boolean {
+    return this.#isInBackground;
   }
 
   get isLive(): boolean {
@@ -406,6 +412,7 @@ export class ClientProtocol {
     this.#wantsHints = hello.features.includes('hints');
     this.#wantsProgress = hello.features.includes('progress');
     this.#wantsPreviews = hello.features.includes('previews');
+    this.#isInBackground = hello.features.includes('background');
     this.#admit(outcome, hello.features.includes('partialSync'), nowMs);
     const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
     if (since !== undefined || this.#context.canScopeRoute?.(outcome.user) !== true) {
@@ -591,6 +598,7 @@ export class ClientProtocol {
       emit: (effect) => this.#emit(effect),
     });
     this.#focus.set(frame.focus);
+    this.#isInBackground = frame.focus?.background === true;
     this.#typing?.forgetTexts();
     this.#acknowledge(frame.id);
   }

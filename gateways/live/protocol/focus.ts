@@ -42,7 +42,7 @@ export class Focus {
   }
 
   /** Replaces the focus. Throws BAD_ID or BAD_FIELD. */
-  set(frame: ClientFrame['focus']): void {
+  set(frame: Omit<NonNullable<ClientFrame['focus']>, 'background'> | undefined): void {
     const { caller, surroundings: context } = this.#options;
     const { conversations, users } = frame ?? NOTHING;
     const ids = parseConversations(conversations, caller(), 'focus.conversations');

@@ -35,6 +35,7 @@ export function readyFrame(
       deviceId: caller.deviceId,
       epoch: context.epoch(),
       takesOutage: true,
+      takesBackground: true,
     },
   };
 }

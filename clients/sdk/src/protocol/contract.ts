@@ -541,6 +541,7 @@ export interface ClientFrame {
   readonly focus?: {
     readonly conversations: readonly ConversationId[];
     readonly users: readonly UserId[];
+    readonly background?: boolean;
   };
   readonly auth?: { readonly token: string };
   readonly ping?: Record<string, never>;
@@ -580,6 +581,7 @@ export interface Ready {
   readonly deviceId?: DeviceId;
   readonly epoch?: number;
   readonly takesOutage?: boolean;
+  readonly takesBackground?: boolean;
   readonly partialSync?: boolean;
   readonly progress?: boolean;
 }

@@ -1,6 +1,6 @@
 /**
  * Keeps a transport disconnected while the app is in the background, unless it is still sending. Android leaves the
- * socket open, and the server sends no push notification for a message that the device has confirmed.
+ * socket open, and the server sends no push notification to a connected device unless it reports the background.
  */
 import type { Transport } from '../connection/transport.ts';
 import type { ClientFrame } from '../protocol/contract.ts';
@@ -23,6 +23,16 @@ export function limitToForeground(
       let isClosed = false;
       /** Sent if the user returns. Otherwise, the next connection repeats the receipts and the focus. */
       const withheld: ClientFrame[] = [];
+      let focus: NonNullable<ClientFrame['focus']> = { conversations: [], users: [] };
+      /** Older servers reject the field. */
+      let takesBackground = false;
+      let reportedBackground = false;
+      const reportBackground = (): void => {
+        const background = !foreground.get();
+        if (isClosed || !takesBackground || background === reportedBackground) return;
+        reportedBackground = background;
+        connection?.send([{ focus: { ...focus, background } }]);
+      };
       const finish = (): void => {
         isClosed = true;
         for (const unsubscribe of subscriptions) unsubscribe();
@@ -39,6 +49,7 @@ export function limitToForeground(
           closed(1006, REASON);
         }),
         foreground.subscribe(() => {
+          reportBackground();
           if (foreground.get() && withheld.length > 0) connection?.send(withheld.splice(0));
         }),
       ];
@@ -46,6 +57,8 @@ export function limitToForeground(
         ? transport.open(url, {
             opened: () => events.opened(),
             frames(frames) {
+              takesBackground ||= frames.some(({ ready }) => ready?.takesBackground);
+              reportBackground();
               events.frames(frames);
               queueMicrotask(() => sending.update());
             },
@@ -55,6 +68,10 @@ export function limitToForeground(
       if (connection === undefined) queueMicrotask(() => closed(1006, REASON));
       return {
         send(frames) {
+          for (const frame of frames) {
+            focus = frame.focus ?? focus;
+            if (frame.hello !== undefined) reportedBackground = !foreground.get();
+          }
           const allowed = foreground.get() ? frames : withhold(frames, withheld);
           if (allowed.length > 0) connection?.send(allowed);
         },
@@ -70,6 +87,11 @@ export function limitToForeground(
 /** Returns the frames that do not claim that the user is at the device. Read receipts are from before the user left. */
 function withhold(frames: readonly ClientFrame[], withheld: ClientFrame[]): ClientFrame[] {
   return frames.flatMap((frame): ClientFrame[] => {
+    const { hello } = frame;
+    if (hello !== undefined)
+      return [
+        { ...frame, hello: { ...hello, features: [...(hello.features ?? []), 'background'] } },
+      ];
     if (frame.typing !== undefined) return [];
     if (frame.focus !== undefined) {
       withheld.push(frame);
