@@ -85,6 +85,27 @@ describe('a React Native app in the background', () => {
     assert.deepEqual(reminders, ['scheduled', 'removed']);
   });
 
+  it('reminds the user of a send that fails, until the user returns', async () => {
+    const waitForEnd = () =>
+      waitFor(() => !ana.hasBackgroundTask, 'the end of the background task');
+    ana.session.client.direct('usr_00000000000000000000000001').send({ text: { body: 'Lost' } });
+    ana.setAppState('background');
+    await waitForEnd();
+    assert.equal(reminders.at(-1), 'shown');
+    await chat.send({ text: { body: 'Late' } }).accepted;
+    await waitForEnd();
+    assert.equal(reminders.at(-1), 'shown');
+    ana.setAppState('active');
+    await ana.waitForPhase('live');
+    assert.equal(reminders.at(-1), 'removed');
+
+    // The user has now seen the failure.
+    chat.send({ text: { body: 'Next' } });
+    ana.setAppState('background');
+    await waitForEnd();
+    assert.deepEqual(reminders.slice(-2), ['scheduled', 'removed']);
+  });
+
   it('connects again for a message that the app sends in the background', async () => {
     ana.setAppState('background');
     await chat.send({ text: { body: 'Late' } }).accepted;

@@ -1,5 +1,6 @@
 /** Lets the outbox finish after the user leaves the app, and reminds the user if it cannot. */
 import type { HostPort } from '../host.ts';
+import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { Cell, type Store } from '../store.ts';
 import type { ParleyDeviceModule } from './native-modules.ts';
 import type { PushPort } from './push-port.ts';
@@ -9,7 +10,7 @@ interface BackgroundSendingDependencies {
   readonly host: Pick<HostPort, 'after' | 'monotonicMs'>;
   readonly device: ParleyDeviceModule | null | undefined;
   readonly getPush: () => PushPort | undefined;
-  readonly hasUnsent: () => boolean;
+  readonly listOutbox: () => readonly Pick<OutboxEntry, 'key' | 'failed'>[];
   readonly isOffline: () => boolean;
 }
 
@@ -23,6 +24,8 @@ export class BackgroundSending {
   readonly #mayConnect: Cell<boolean>;
   /** Set while the app is in the background with unsent messages. */
   #endMs: number | undefined;
+  /** The sends that have been pending since the user left. The user has not seen whether they failed. */
+  readonly #watched = new Set<string>();
   /** Set until the time is up. */
   #cancelTimer: (() => void) | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -57,8 +60,11 @@ export class BackgroundSending {
   /** Call this when the outbox changes. Without a background task, Android pauses timers, so call it for frames too. */
   update(): void {
     if (this.#unsubscribe === undefined) return;
-    const { foreground, host, hasUnsent } = this.#deps;
-    if (foreground.get() || !hasUnsent()) this.#finish();
+    const { foreground, host, listOutbox } = this.#deps;
+    const entries = foreground.get() ? [] : listOutbox();
+    const pending = entries.filter(({ failed }) => failed === undefined);
+    for (const { key } of pending) this.#watched.add(key);
+    if (pending.length === 0) this.#finish(entries.some(({ key }) => this.#watched.has(key)));
     else if (this.#endMs === undefined) this.#begin();
     else if (host.monotonicMs() >= this.#endMs) this.#expire();
   }
@@ -74,8 +80,13 @@ export class BackgroundSending {
     this.#mayConnect.set(true);
   }
 
-  #finish(): void {
-    if (this.#endMs !== undefined) this.#remind((push) => push.setUnsentReminder(false));
+  /** The reminder of a failed send stays until the user returns. */
+  #finish(hasFailed: boolean): void {
+    if (hasFailed ? this.#endMs !== undefined : this.#watched.size > 0) {
+      this.#remind((push) => push.setUnsentReminder(false));
+      if (hasFailed) this.#remind((push) => push.setUnsentReminder(true));
+      else this.#watched.clear();
+    }
     this.#endMs = undefined;
     this.#mayConnect.set(this.#deps.foreground.get());
     this.#endTask();

@@ -8,6 +8,7 @@ import type { E2eePort, EndToEnd } from '../e2ee/e2ee-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import { type PutPart, putPart } from '../media/put-part.ts';
+import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { Cell, type Store } from '../store.ts';
 import { BackgroundSending } from './background-sending.ts';
 import type { FileStorage } from './disk-files.ts';
@@ -95,7 +96,7 @@ export class DeviceSession implements NativeSession {
       host,
       device: modules.ParleyDevice,
       getPush: () => this.push,
-      hasUnsent: () => this.#hasUnsent(),
+      listOutbox: () => this.#listOutbox(),
       isOffline: () => this.client.connection.get().phase === 'offline',
     });
     this.#storage = storage;
@@ -180,10 +181,9 @@ export class DeviceSession implements NativeSession {
     update();
   }
 
-  #hasUnsent(): boolean {
+  #listOutbox(): readonly OutboxEntry[] {
     const { machine } = getEngine(this.client).outbox;
-    const entries = machine.conversations().flatMap((id) => machine.getEntries(id));
-    return entries.some(({ failed }) => failed === undefined);
+    return machine.conversations().flatMap((id) => machine.getEntries(id));
   }
 
   #unsubscribe(): void {
