@@ -45,6 +45,10 @@ export interface ParleyDeviceModule {
   endBackgroundTask(): void;
   /** Takes the path or URI of an existing file or folder. */
   excludeFromBackup(path: string): void;
+  /** iOS only. Empties the app's shared `URLCache`, and stops it from writing to disk. */
+  disableHttpDiskCache?(): void;
+  /** iOS only. Returns the free bytes, including those that the system can purge, or 0 if they are unknown. */
+  getAvailableDiskSpace?(): number;
 }
 
 interface NativeFile {
@@ -110,7 +114,7 @@ export interface NotificationsModule {
   ): Subscription;
   getLastNotificationResponse(): NotificationResponse | null;
   clearLastNotificationResponse(): void;
-  getPresentedNotificationsAsync(): Promise<{ request: NotificationRequest }[]>;
+  getPresentedNotificationsAsync(): Promise<{ request: NotificationRequest; date?: number }[]>;
   scheduleNotificationAsync(request: {
     identifier: string;
     content: { title: string; body: string };

@@ -192,6 +192,22 @@ for (const provider of ['apns', 'fcm'] as const)
     });
   });
 
+describe('a notification that Firebase displayed', () => {
+  it('is removed only by a retraction that was sent after it appeared', async () => {
+    const { expo, calls } = createFixture('fcm');
+    const { identifier } = REQUESTS.fcm;
+    const request = { identifier, content: { data: { 'android.title': 'Bo' } }, trigger: null };
+    expo.getPresentedNotificationsAsync = async () => [{ request, date: 2_000 }];
+    let wake: Parameters<TaskManagerModule['defineTask']>[1] | undefined;
+    expoPush(expo, { TaskManager: { defineTask: (_, run) => void (wake = run) } });
+    const data = { kind: 'read', conversationId, sequence: '7' };
+    await wake?.({ data: { data, sentTime: 1_000 } });
+    assert.equal(calls.includes(identifier), false);
+    await wake?.({ data: { data, sentTime: 3_000 } });
+    assert.equal(calls.at(-1), identifier);
+  });
+});
+
 describe('the target of a notification', () => {
   it('is valid or absent for any payload', () => {
     fc.assert(

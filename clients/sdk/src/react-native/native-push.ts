@@ -56,19 +56,30 @@ export function expoPush(expo: NotificationsModule, options: ExpoPushOptions = {
 
 /** Handles a `read` push. The task also runs for every other notification, and on Android for taps. */
 async function retract(expo: NotificationsModule, payload: unknown): Promise<void> {
-  const fields = (payload as { data?: { kind?: unknown } } | null)?.data;
-  const target = fields?.kind === 'read' ? parseTarget(fields) : undefined;
-  if (target !== undefined) await dismiss(expo, target);
+  const { data, sentTime } = (payload ?? {}) as { data?: { kind?: unknown }; sentTime?: number };
+  const target = data?.kind === 'read' ? parseTarget(data) : undefined;
+  // Firebase reports 0 if it has no time.
+  if (target !== undefined) await dismiss(expo, target, sentTime || Infinity);
 }
 
-/** Keeps a notification that is known to be newer than `sequence`, because the system can delay a retraction. */
-async function dismiss(expo: NotificationsModule, target: MessageTarget): Promise<void> {
+/**
+ * Keeps a notification that is newer than `sequence`, because the system can delay a retraction. A notification that
+ * Firebase displayed has no sequence, so it counts as newer if it appeared after `sentMs`.
+ */
+async function dismiss(
+  expo: NotificationsModule,
+  target: MessageTarget,
+  sentMs = Infinity,
+): Promise<void> {
   const { conversationId, sequence } = target;
-  const isNewer = (request: NotificationRequest): boolean =>
-    sequence !== undefined && (findTarget(request)?.sequence ?? 0) > sequence;
+  const isNewer = (request: NotificationRequest, dateMs = 0): boolean => {
+    if (sequence === undefined) return false;
+    const shown = findTarget(request)?.sequence;
+    return shown === undefined ? dateMs > sentMs : shown > sequence;
+  };
   // The server uses the conversation ID as APNs collapse ID and as FCM tag, and both end up in the identifier.
-  for (const { request } of await expo.getPresentedNotificationsAsync())
-    if (request.identifier.includes(conversationId) && !isNewer(request))
+  for (const { request, date } of await expo.getPresentedNotificationsAsync())
+    if (request.identifier.includes(conversationId) && !isNewer(request, date))
       await expo.dismissNotificationAsync(request.identifier);
 }
 
