@@ -151,6 +151,33 @@ describe('files in React Native', () => {
     assert.equal(bo.hasOnDisk(fill('a')), false);
   });
 
+  it('counts the space that iOS can purge', async () => {
+    const { file, place } = await send('a', Buffer.from('content'));
+    bo.fileSystem.disk.freeBytes = MIB;
+    bo.purgeableBytes = 100 * MIB;
+    assert.equal(String(await bo.download(file, place)), 'content');
+    await bo.attach(Buffer.from('reply'));
+  });
+
+  it('downloads in ranges that bypass the HTTP cache, and resumes if a range fails', async () => {
+    const bytes = randomBytes(8.5 * MIB);
+    const { file, place } = await send('large', bytes);
+    const realFetch = fetch;
+    const requests: string[] = [];
+    globalThis.fetch = async (url, init) => {
+      const headers = new Headers(init?.headers);
+      const count = requests.push(`${headers.get('range')} ${headers.get('cache-control')}`);
+      return count === 2 ? new Response('busy', { status: 503 }) : realFetch(url, init);
+    };
+    const received = await bo.download(file, place).finally(() => (globalThis.fetch = realFetch));
+    assert.ok(received.equals(bytes));
+    assert.deepEqual(
+      requests,
+      [0, 8, 8].map((from) => `bytes=${from * MIB}-${(from + 8) * MIB - 1} no-store`),
+    );
+    assert.equal(bo.hasHttpDiskCache, false);
+  });
+
   it("keeps a sender's file name inside the cache, and caches nothing for a wrong key or a cancellation", async () => {
     const { file, place } = await send('a.pdf', Buffer.from('content'));
     const key = Buffer.from([1, 20, ...randomBytes(39)]).toString('base64');

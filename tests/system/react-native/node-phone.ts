@@ -74,6 +74,9 @@ export class NodePhone {
   /** Reading these secure items fails. */
   unreadable: RegExp | undefined;
   hasBackgroundTask = false;
+  hasHttpDiskCache = true;
+  /** The space that iOS frees on demand, and that Expo does not report. */
+  purgeableBytes = 0;
   account!: native.PasswordAccount;
   #session: native.NativeSession | undefined;
   readonly #events = new EventEmitter();
@@ -204,6 +207,8 @@ export class NodePhone {
         beginBackgroundTask: () => void (this.hasBackgroundTask = true),
         endBackgroundTask: () => void (this.hasBackgroundTask = false),
         excludeFromBackup: (path) => void this.excludedFromBackup.add(path),
+        disableHttpDiskCache: () => void (this.hasHttpDiskCache = false),
+        getAvailableDiskSpace: () => this.fileSystem.disk.freeBytes + this.purgeableBytes,
       },
     };
   }

@@ -17,7 +17,7 @@ import { createPath, DiskBlob, diskFullError, FileFolder } from './file-folder.t
 import type { LocalFile, NativeFiles } from './files-interface.ts';
 import type { ItemDatabase } from './item-database.ts';
 import { FILE_TESTS, runKnownAnswerTests } from './known-answers.ts';
-import { assertModule, type FileSystemModule } from './native-modules.ts';
+import { assertModule, type FileSystemModule, type ParleyDeviceModule } from './native-modules.ts';
 
 export interface FileStorage {
   readonly expo: FileSystemModule;
@@ -29,7 +29,7 @@ interface DiskFilesDependencies extends FileStorage {
   readonly name: string;
   readonly items: ItemDatabase;
   readonly store: Pick<StorePort, 'readCache'>;
-  readonly excludeFromBackup: (uri: string) => void;
+  readonly device: ParleyDeviceModule | null | undefined;
 }
 
 /**
@@ -56,18 +56,15 @@ export class DiskFiles implements NativeFiles {
   #starting: Promise<void> | undefined;
   #server: MediaServer | undefined;
 
-  constructor({
-    expo,
-    cacheBytesMax,
-    name,
-    items,
-    store,
-    excludeFromBackup,
-  }: DiskFilesDependencies) {
+  constructor({ expo, cacheBytesMax, name, items, store, device }: DiskFilesDependencies) {
+    // iOS can store a response although its request has `no-store`.
+    device?.disableHttpDiskCache?.();
     const { document: documents, cache } = expo.Paths;
     // The system never backs up the cache folder, but it may empty that folder at any time.
-    this.#waiting = new FileFolder(expo, [documents.uri, 'parley', name], excludeFromBackup);
-    this.#cached = new FileFolder(expo, [cache.uri, 'parley', name]);
+    this.#waiting = new FileFolder(expo, [documents.uri, 'parley', name], device, (uri) =>
+      device?.excludeFromBackup(uri),
+    );
+    this.#cached = new FileFolder(expo, [cache.uri, 'parley', name], device);
     this.#shelf = new DiskShelf(items, this.#waiting);
     const folder = this.#cached;
     const host = platformHost();

@@ -7,6 +7,7 @@ import {
 } from '../media/download.ts';
 import { CHUNK_BYTES } from '../media/file-cipher.ts';
 import { ClientError } from '../protocol/errors.ts';
+import { fetchInRanges } from './fetch-in-ranges.ts';
 import type { CachedFile, FileCache } from './file-cache.ts';
 import { createPath, diskFullError, type FileFolder } from './file-folder.ts';
 
@@ -87,7 +88,7 @@ export class FileDownloads {
       const chunks = downloadChunks({
         ...request,
         ...options,
-        fetch: (url, init) => fetch(url, init),
+        fetch: fetchInRanges,
         firstChunk: partial.bytes / CHUNK_BYTES,
       });
       for await (const chunk of chunks) {

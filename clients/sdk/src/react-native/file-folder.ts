@@ -2,7 +2,7 @@
 import { platformHost } from '../host.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import type { FileSystemModule } from './native-modules.ts';
+import type { FileSystemModule, ParleyDeviceModule } from './native-modules.ts';
 
 /** The part of `Blob` that uploads use. */
 export interface ReadableFile {
@@ -56,16 +56,19 @@ export class DiskBlob implements ReadableFile {
 export class FileFolder {
   readonly #expo: FileSystemModule;
   readonly #parts: readonly [uri: string, ...names: string[]];
+  readonly #device: ParleyDeviceModule | null | undefined;
   readonly #onCreate: (uri: string) => void;
 
   /** `onCreate` is called with the folder's URI before each new file is written. */
   constructor(
     expo: FileSystemModule,
     parts: readonly [uri: string, ...names: string[]],
+    device: ParleyDeviceModule | null | undefined,
     onCreate: (uri: string) => void = () => undefined,
   ) {
     this.#expo = expo;
     this.#parts = parts;
+    this.#device = device;
     this.#onCreate = onCreate;
   }
 
@@ -78,7 +81,10 @@ export class FileFolder {
   }
 
   hasSpace(bytes: number): boolean {
-    return (this.#expo.Paths.availableDiskSpace ?? Infinity) >= bytes + RESERVE_BYTES;
+    const needed = bytes + RESERVE_BYTES;
+    if ((this.#expo.Paths.availableDiskSpace ?? Infinity) >= needed) return true;
+    // On iOS, Expo's figure omits the space that the system purges on demand, which is slower to measure.
+    return (this.#device?.getAvailableDiskSpace?.() ?? 0) >= needed;
   }
 
   /** Returns 0 if the size is unknown. */

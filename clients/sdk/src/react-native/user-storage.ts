@@ -28,10 +28,10 @@ export class UserStorage {
   constructor({ modules, files, e2ee }: StorageOptions, names: DatabaseNames) {
     const { SQLite, Platform, ParleyDevice } = modules;
     const name = names.messages.replace(/[^\w-]/g, '_');
-    const excludeFromBackup = (path: string): void => ParleyDevice?.excludeFromBackup(path);
     const connect = async (file: string): Promise<SqliteConnection> => {
       const database = await SQLite.openDatabaseAsync(file);
-      if (database.databasePath !== undefined) excludeFromBackup(database.databasePath);
+      if (database.databasePath !== undefined)
+        ParleyDevice?.excludeFromBackup(database.databasePath);
       return database;
     };
     const store = sqliteStore(() => connect(names.messages));
@@ -40,7 +40,7 @@ export class UserStorage {
     this.store = this.#observe(store);
     this.files =
       typeof files === 'object' && Platform.OS !== 'web'
-        ? new DiskFiles({ ...files, name, items, store, excludeFromBackup })
+        ? new DiskFiles({ ...files, name, items, store, device: ParleyDevice })
         : undefined;
     this.wrappingKey = e2ee && new WrappingKey(modules, name);
   }

@@ -23,6 +23,18 @@ public final class ParleyDeviceModule: Module {
       values.isExcludedFromBackup = true
       try url.setResourceValues(values)
     }
+
+    // Sessions keep a reference to the shared cache, so replacing it would not affect them.
+    Function("disableHttpDiskCache") {
+      URLCache.shared.removeAllCachedResponses()
+      URLCache.shared.diskCapacity = 0
+    }
+
+    Function("getAvailableDiskSpace") { () -> Double in
+      let home = URL(fileURLWithPath: NSHomeDirectory())
+      let values = try? home.resourceValues(forKeys: [.volumeAvailableCapacityForImportantUsageKey])
+      return Double(values?.volumeAvailableCapacityForImportantUsage ?? 0)
+    }
   }
 
   private func beginTask() {

@@ -1,5 +1,9 @@
 package parley.device
 
+import android.content.Context
+import android.content.Intent
+import android.os.Build
+import android.util.Log
 import com.facebook.react.bridge.Arguments
 import com.facebook.react.bridge.ReactContext
 import com.facebook.react.bridge.UiThreadUtil
@@ -33,6 +37,19 @@ class ParleyDeviceModule : Module() {
       val config = HeadlessJsTaskConfig("ParleyDevice", Arguments.createMap(), TASK_TIMEOUT_MS, true)
       taskId = if (shouldRun) tasks.startTask(config) else null
       if (previous != null) tasks.finishTask(previous)
+      setServiceRunning(context, shouldRun)
+    }
+  }
+
+  private fun setServiceRunning(context: Context, shouldRun: Boolean) {
+    // Short services exist since Android 14.
+    if (Build.VERSION.SDK_INT < Build.VERSION_CODES.UPSIDE_DOWN_CAKE) return
+    val intent = Intent(context, SendingService::class.java)
+    try {
+      // With startForegroundService, Android would crash the app if a quick send stopped the service before it started.
+      if (shouldRun) context.startService(intent) else context.stopService(intent)
+    } catch (error: IllegalStateException) {
+      Log.w("ParleyDevice", "Sending without a foreground service", error)
     }
   }
 }

@@ -1,0 +1,3 @@
+<resources>
+  <string name="parley_sending">Sending messages</string>
+</resources>
