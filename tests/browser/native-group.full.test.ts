@@ -36,7 +36,9 @@ describe('an encrypted group with a browser, a released SDK and a phone', () => 
     const sdk = await loadReleasedSdk(RELEASE, phone.folder);
     const createClient: main.CreateClient = (options) =>
       sdk.createClient({ ...options, media: oldFiles });
-    old = await new SdkDevice({ ...sdk, createClient }, url).signUp(`old_${phone.username}`);
+    old = await new SdkDevice(Object.assign({}, sdk, { createClient }), url).signUp(
+      `old_${phone.username}`,
+    );
     await (await phone.launch({ e2ee: nativeEncryption(crypto.subtle) })).signIn(url);
 
     const { client } = phone.session;

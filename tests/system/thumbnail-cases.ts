@@ -39,7 +39,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
       client.createGroup({ name: 'Photos', members: [userId] });
 
     before(async () => {
-      const current = { ...(await loadCurrentSdk()), ...currentMedia };
+      const current = Object.assign(await loadCurrentSdk(), currentMedia);
       [ana, bo, old] = await Promise.all([
         signUp(current, server, 'thumb.ana'),
         signUp(current, server, 'thumb.bo'),
@@ -60,7 +60,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
       const command = ['export', '--conversation', chat.id, '--output', path];
       const { code, output } = await new BackupRunner(server).run(command);
       assert.equal(code, 0, output);
-      const archive = await openArchive(path);
+      const archive = await openArchive(path, (problem) => assert.fail(problem));
       const exported = `files/${thumbnail.mediaId}/thumbnail.webp`;
       assert.deepEqual(await buffer(await archive.open(exported)), THUMBNAIL);
       const lines = await text(await archive.open(`conversations/${chat.id}.jsonl`));
@@ -86,7 +86,8 @@ export function describeThumbnails(server: ServerUnderTest): void {
 
     it('fit into an encrypted message with ten photos, which 0.5.0 can show and forward', async () => {
       const members = [bo.userId, old.userId];
-      const chat = ana.client.encrypted.createGroup({ name: 'Secret', members });
+      const encrypted = ana.client.encrypted ?? assert.fail();
+      const chat = encrypted.createGroup({ name: 'Secret', members });
       await chat.send({}, { files: Array.from({ length: 10 }, () => FILE) }).accepted;
       const { photo, place } = await readPhoto(bo, chat.id);
       assert.deepEqual(await toBytes(bo.media.thumbnail(photo, place)), THUMBNAIL);

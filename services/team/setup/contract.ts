@@ -25,9 +25,7 @@ export interface SetupCalls {
   getWorkspaceProfile(): Promise<WorkspaceProfile>;
   getWorkspaceLogo(): Promise<{ readonly logo: Uint8Array; readonly logoVersion: string }>;
   /** Rejects with STEP_EXPIRED unless the code is valid. Returns the choices that the operator has configured. */
-  checkSetup(
-    code: string,
-  ): Promise<{
+  checkSetup(code: string): Promise<{
     readonly fixedSignup?: string;
     readonly fixedWorkspaceType?: string;
     readonly isEncryptionFixed?: true;

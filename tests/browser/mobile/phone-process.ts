@@ -9,7 +9,7 @@ import { runInThisContext } from 'node:vm';
 import { Window } from 'happy-dom';
 import { createElement, type FunctionComponent, type ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
-import { createFileSystem } from '../../../clients/sdk/test/node-file-system.ts';
+import { createFileSystem } from '../../system/react-native/node-file-system.ts';
 
 export interface Reply {
   readonly value?: unknown;

@@ -10,8 +10,8 @@ import { pathToFileURL } from 'node:url';
 import type { Attachment, Conversation, MessageRow, OutgoingFile } from '@parley/sdk';
 import type { FilePlace } from '@parley/sdk/media';
 import * as native from '@parley/sdk/react-native';
-import { createFileSystem } from '../../../clients/sdk/test/node-file-system.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
+import { createFileSystem } from './node-file-system.ts';
 
 export type PhoneOptions = Omit<native.NativeOptions, 'modules'>;
 

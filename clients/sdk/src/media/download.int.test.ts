@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
@@ -215,20 +215,20 @@ describe('downloads', () => {
     const files = await start();
     const file = await store.add(randomBytes(5000));
     const [first, second] = [new AbortController(), new AbortController()];
-    const { promise: responding, resolve } = Promise.withResolvers<ServerResponse>();
-    const { fault, onProgress } = after(1000, resolve);
+    const events = new EventEmitter();
+    const [responding, progress] = [once(events, 'response'), once(events, 'progress')];
+    const { fault, onProgress } = after(1000, (response) => events.emit('response', response));
     store.faults.push(fault);
     const firstOpen = files.open(file, PLACE, { signal: first.signal, onProgress });
-    const progress = Promise.withResolvers<void>();
     const secondOpen = files.open(file, PLACE, {
       signal: second.signal,
-      onProgress: (done) => done > 0.3 && progress.resolve(),
+      onProgress: (done) => done > 0.3 && events.emit('progress'),
     });
-    const response = await responding;
+    const [response] = (await responding) as [ServerResponse];
     first.abort();
     await assert.rejects(firstOpen, { reason: 'CANCELED' });
     response.write(Buffer.alloc(1000));
-    await progress.promise;
+    await progress;
     second.abort();
     await Promise.all([
       assert.rejects(secondOpen, { reason: 'CANCELED' }),

@@ -5,8 +5,9 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { FileSystemModule } from '../src/react-native/native-modules.ts';
+import type { expoFiles } from '@parley/sdk/react-native';
 
+type FileSystemModule = Parameters<typeof expoFiles>[0];
 type Location = string | { readonly uri: string };
 type CreateOptions = { intermediates?: boolean; idempotent?: boolean; overwrite?: boolean };
 
