@@ -6,7 +6,7 @@ import { App } from './app.tsx';
 import { redirectAdminPath } from './admin/route.ts';
 import { applyTheme, readTheme } from './settings/theme.ts';
 import { isBrowserSupported } from './status/browser-support.ts';
-import { watchInstallOffer } from './status/install-offer.ts';
+import { watchInstallOffer } from './account/install-offer.ts';
 import { loadStrings, strings } from './i18n/strings.ts';
 import { startServiceWorker } from './worker/register.ts';
 import { watchHistory } from './chat/back-stack.ts';

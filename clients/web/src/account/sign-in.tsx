@@ -18,7 +18,7 @@ import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
-import { getPlatform, isAppInstalled } from '../status/install-offer.ts';
+import { getPlatform, isAppInstalled } from './install-offer.ts';
 import { SignInAlternatives } from './sign-in-alternatives.tsx';
 
 /** Only servers with SSO need this code. A placeholder reserves its space, so that the form does not move during a click. */

@@ -7,7 +7,7 @@ import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
-import { getPlatform, isAppInstalled } from '../status/install-offer.ts';
+import { getPlatform, isAppInstalled } from '../account/install-offer.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';
 import { GroupedCode } from './grouped-code.tsx';

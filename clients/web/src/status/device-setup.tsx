@@ -9,7 +9,7 @@ import { readSession } from '../account/session-store.ts';
 import { useWorkspace } from '../account/workspace.ts';
 import { strings } from '../i18n/strings.ts';
 import { waitForWorker } from '../worker/activation.ts';
-import { getPlatform, installation, isAppInstalled } from './install-offer.ts';
+import { getPlatform, installation, isAppInstalled } from '../account/install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
 export function DeviceSetup(): ReactNode {

@@ -9,7 +9,7 @@ import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationSearch } from '../list/user-search.ts';
 import { DeviceSetup } from './device-setup.tsx';
-import { getPlatform } from './install-offer.ts';
+import { getPlatform } from '../account/install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
 const KEY = 'parley.ask-setup';
