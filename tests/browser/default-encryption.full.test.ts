@@ -173,6 +173,16 @@ describe('encryption by default', function () {
     await press(next, 'Create a key');
     await card.waitFor({ state: 'detached' });
   });
+
+  it('still applies to a group that is created before the app has connected', async () => {
+    await ana.routeWebSocket(/./, (socket) => socket.close());
+    await ana.route('**/v1/**', (route) => route.abort());
+    await ana.reload();
+    await ana.getByRole('button', { name: 'New conversation' }).first().click();
+    await ana.locator('.person.pick', { hasText: 'Ben Ruiz' }).first().click();
+    await ana.getByLabel(/^Group name/).fill('On the train');
+    await ana.getByRole('switch', { name: 'End-to-end encrypted', checked: true }).waitFor();
+  });
 });
 
 function press(page: Page, name: string): Promise<void> {

@@ -15,6 +15,7 @@ import { Chat } from '../chat/chat.tsx';
 import { LAST_CONVERSATION_KEY } from '../chat/landing.tsx';
 import { loadListModule } from '../chat/list-modules.ts';
 import { loadEncryption, watchEncryption } from '../encryption/load-encryption.ts';
+import { storeEncryptionDefault } from '../encryption/encryption-default.ts';
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { showSidebarView } from '../list/sidebar-view.ts';
@@ -67,6 +68,7 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
       if (over.signal.aborted) return;
       const media = mediaFiles({ shelf: indexedDbFiles(`parley-files-${userId}`) });
       const client = openClient(auth, userId, { media, endToEnd });
+      storeEncryptionDefault(client);
       const off = client.on('signedOut', ({ reason }) => {
         if (isLeaving.current) return;
         // Show the sign-in form only after the cleanup has finished, so that the cleanup cannot affect the next

@@ -1,6 +1,5 @@
 /** The toggle that enables encryption for a new group, along with an explanation. */
 import type { User } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -8,6 +7,7 @@ import {
   useEncryption,
   useHasEncryptedChats,
 } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useEncryptionDefault } from './encryption-default.ts';
 import { useMissingKeys } from './use-missing-keys.ts';
 import { useLockoutWarning } from './lockout-warning.tsx';
 import { useEncryptionCode } from './use-encryption-code.ts';
@@ -24,7 +24,7 @@ interface EncryptChoice {
 export function useEncryptChoice(picked: readonly User[], isGroup: boolean): EncryptChoice {
   const { phase } = useEncryption();
   const hasChats = useHasEncryptedChats();
-  const isDefault = useStore(useClient().features)?.has('encryptByDefault') === true;
+  const isDefault = useEncryptionDefault();
   const [chosen, setOn] = useState<boolean>();
   const isOn = chosen ?? (isDefault && phase !== 'off');
   const isLoaded = useEncryptionCode(isGroup);
