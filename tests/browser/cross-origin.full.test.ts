@@ -28,7 +28,8 @@ const SEEN_MS = 20_000;
 /** Maps import specifiers to the paths that a bundler would resolve them to. */
 const IMPORTS = Object.fromEntries(
   ['@connectrpc/connect', '@connectrpc/connect-web', '@bufbuild/protobuf'].flatMap((name) => {
-    const { exports } = JSON.parse(readFileSync(join(PACKAGES, name, 'package.json'), 'utf8'));
+    const manifest = readFileSync(join(PACKAGES, name, 'package.json'), 'utf8');
+    const { exports } = JSON.parse(manifest) as { exports: object };
     return Object.keys(exports).map((path) => {
       const specifier = posix.join(name, path);
       return [specifier, `/${posix.relative(ROOT, fileURLToPath(import.meta.resolve(specifier)))}`];

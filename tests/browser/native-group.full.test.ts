@@ -25,7 +25,8 @@ describe('an encrypted group with a browser, a released SDK and a phone', () => 
   const phone = new NodePhone();
   let old: SdkDevice | undefined;
   before(() => fixture.start());
-  after(() => Promise.all([old?.stop(), phone.remove()]).finally(() => fixture.stop()));
+  after(() => Promise.all([old?.stop(), phone.remove()]));
+  after(() => fixture.stop());
 
   it('exchanges files in every direction', async () => {
     const { url } = fixture.server;

@@ -26,8 +26,10 @@ describe('the size at which an image is sent', () => {
 });
 
 describe('the size of a thumbnail', () => {
-  const small = (width: number, height: number): number[] =>
-    Object.values(computeThumbnailSize(computeVisibleSize({ width, height }), 1));
+  const small = (width: number, height: number): number[] => {
+    const size = computeThumbnailSize(computeVisibleSize({ width, height }), 1);
+    return [size.width, size.height];
+  };
 
   it('fills a tile on a phone, and does not enlarge the image', () => {
     assert.deepEqual(small(4032, 3024), [640, 480]);
