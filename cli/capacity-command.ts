@@ -169,7 +169,7 @@ function clusterOptions(): readonly Option[] {
     ).argParser(countParser({ min: 1, max: CONFIG_TABLE.shards.max })),
     new Option(
       '--shards <count>',
-      'number of shards (default: four per node, 16 to 4,096)',
+      'number of shards (default: four per node, rounded up to a power of two, 16 to 4,096)',
     ).argParser(parseShardCount),
     new Option('--replicas <count>', 'replicas per conversation')
       .argParser(countParser(CONFIG_TABLE.clusterReplicas))
