@@ -170,6 +170,18 @@ describe('account keys', () => {
     assert.equal(await isReady(ann), true);
   });
 
+  it('a `capable/` entry that version 0.5.0 stored counts for its own device only', async () => {
+    const { identity } = node;
+    await identity.putKeys(ann, buildPutRequest(['a']));
+    const browser = await anotherDevice('ann');
+    const name = `capable/${browser.deviceId}`;
+    await identity.putVault(browser, { name, sealed: KEY, version: 0 });
+    await fixture.bench.query(fixture.target, 'update vault_entries set device_id = null');
+    assert.equal(await isReady(ann), true);
+    await anotherDevice('ann');
+    assert.equal(await isReady(ann), false);
+  });
+
   it('malformed keys are rejected', async () => {
     const { identity } = node;
     const cases: readonly [Partial<PutKeysRequest>, string][] = [

@@ -305,7 +305,7 @@ export class DishonestSimulation {
   async #checkRemoved(): Promise<void> {
     for (const thief of this.#removed) {
       for (const key of this.#keys.filter((each) => this.#isStolen(each)))
-        await thief.e2ee.recover(key.code).catch(() => undefined);
+        await thief.recoverFromHistory(key.code);
       const read = await this.#decryptAllTexts(thief);
       for (const { text } of this.#written.filter(({ removed }) => removed.includes(thief)))
         if (read.has(text))

@@ -56,6 +56,10 @@ export class E2eeDevice {
   /** The device is offline until this simulation step. */
   awayUntil = 0;
   monotonicMs = 0;
+  /** Called after the server has handled a request. Throw to lose the response. */
+  onHandled: ((method: string, request: AnyRequest) => void) | undefined;
+  /** Replaces the vault's `recovery` entry for this device. */
+  #shownRecovery: string | undefined;
   #life = 0;
   /**
    * The `#life` of a tab whose connection has been taken over by another tab but that has not noticed yet, or 0 if
@@ -100,6 +104,15 @@ export class E2eeDevice {
     const copy = new E2eeDevice(calm, new Map(this.storage));
     copy.isRemoved = true;
     return copy;
+  }
+
+  /** Enters the code for every version of the `recovery` entry that the server has ever stored. */
+  async recoverFromHistory(code: string): Promise<void> {
+    for (const sealed of this.parts.server.recoveryHistory.get(this.parts.user) ?? []) {
+      this.#shownRecovery = sealed;
+      await this.e2ee.recover(code).catch(() => undefined);
+    }
+    this.#shownRecovery = undefined;
   }
 
   /** Signs in again after a password reset. The storage stays, but the server assigns a new device ID. */
@@ -197,9 +210,12 @@ export class E2eeDevice {
     await this.#turn();
     if (this.isRemoved && !['Keys.GetVault', 'Keys.Get', 'Sync.ListConversations'].includes(method))
       throw new ClientError('SESSION_REVOKED', 'removed');
+    if (this.#shownRecovery !== undefined && (request as AnyRequest).names?.join() === 'recovery')
+      return { entries: [{ name: 'recovery', version: 1, sealed: this.#shownRecovery }] } as T;
     const lost = this.isLossy && random !== undefined ? random.below(2 * LOST_OF) : 2;
     if (lost === 0) throw new ClientError('BACKEND_UNAVAILABLE', 'the request was lost');
     const answer: unknown = server.call(user, deviceId, method, request as AnyRequest);
+    this.onHandled?.(method, request as AnyRequest);
     if (lost === 1) throw new ClientError('COMMIT_UNKNOWN', 'the answer was lost');
     return structuredClone(answer) as T;
   }

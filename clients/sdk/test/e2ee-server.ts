@@ -63,6 +63,8 @@ export class E2eeServer {
   readonly logs: Map<ConversationId, Log> = new Map();
   readonly devices: Map<UserId, Set<string>> = new Map();
   readonly vaults: Map<UserId, Map<string, Entry>> = new Map();
+  /** Every version of each user's `recovery` entry, oldest first. */
+  readonly recoveryHistory: Map<UserId, string[]> = new Map();
   readonly #keys = new Map<UserId, Keys>();
   readonly #sent = new Map<string, Commit>();
   /** Advances by one hour with each row. */
@@ -261,6 +263,8 @@ export class E2eeServer {
     if (before !== version) throw createError('VERSION_CONFLICT', name);
     if (sealed === undefined) vault.delete(name);
     else vault.set(name, { version: before + 1, sealed });
+    if (name === 'recovery' && sealed !== undefined)
+      this.recoveryHistory.set(user, [...(this.recoveryHistory.get(user) ?? []), sealed]);
     return { version: before + 1 };
   }
 

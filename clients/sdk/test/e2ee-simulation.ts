@@ -4,7 +4,7 @@
  * end compares that with what it can actually read.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
-import { getReason } from '../src/protocol/errors.ts';
+import { ClientError, getReason } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
 import { type Random, createRandom } from './random.ts';
 import { E2eeDevice } from './e2ee-device.ts';
@@ -65,6 +65,8 @@ export interface SimulationResult {
   /** Key rotations that a recovery key survived, and those that invalidated one. */
   survived: number;
   invalidated: number;
+  /** Recovery keys that the server stored but the user never saw. */
+  interrupted: number;
   /** Messages that should have been readable but were not, and messages that were read but should not have been. */
   readonly faults: string[];
 }
@@ -77,6 +79,7 @@ type Action = readonly [
 ];
 
 const GROUPS = 2;
+const INTERRUPTED_OF = 5;
 const PER_PERSON = 2.5;
 const OFFLINE_STEPS_MAX = 25;
 const OFFLINE_MS_MAX: number = 120 * 86_400_000;
@@ -100,6 +103,7 @@ export class E2eeSimulation {
     passwordResets: 0,
     survived: 0,
     invalidated: 0,
+    interrupted: 0,
     faults: [],
   };
   readonly #acts: readonly Action[] = [
@@ -226,11 +230,29 @@ export class E2eeSimulation {
   }
 
   async #newRecovery(user: SimulatedUser, device: E2eeDevice): Promise<void> {
-    const code = await device.retry(() => device.e2ee.newRecoveryCode());
-    user.recovery = { code, knownBy: new Set([device]) };
-    user.isKeyInvalid = false;
+    const countStored = (): number => this.#server.recoveryHistory.get(user.user)?.length ?? 0;
+    await checkKeys(device);
+    const storedBefore = countStored();
+    if (this.#random.below(INTERRUPTED_OF) === 0)
+      device.onHandled = (_, { name }) => {
+        if (name === 'recovery') throw new ClientError('COMMIT_UNKNOWN', 'the response was lost');
+      };
+    // A user does not always try again after an error.
+    const code = await device.e2ee.newRecoveryCode().catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+    });
+    device.onHandled = undefined;
+    if (typeof code === 'string') {
+      user.recovery = { code, knownBy: new Set([device]) };
+      user.isKeyInvalid = false;
+    } else if (countStored() > storedBefore) {
+      delete user.recovery;
+      user.isKeyInvalid = true;
+      this.#outcome.interrupted++;
+    }
     // Publishes the key's record if that request was lost.
     await checkKeys(device);
+    this.#verifyRecoveryState(user, device);
   }
 
   #leave(device: E2eeDevice): void {
@@ -353,7 +375,7 @@ export class E2eeSimulation {
       if (user.recovery !== undefined) (await this.#newDevice(user, 'recovery')).isLossy = false;
     }
     for (const { device, code } of this.#intruders)
-      if (code !== undefined) await device.e2ee.recover(code).catch(() => undefined);
+      if (code !== undefined) await device.recoverFromHistory(code);
     for (const user of this.#users)
       for (const device of user.devices)
         for (const log of this.#server.logs.values())

@@ -27,10 +27,18 @@ import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
-import { RECORD, RENEW_MS, ROTATE, UNUSED, UNUSED_KEPT_MS } from './key-upkeep.ts';
+import {
+  RECORD,
+  RECOVERY,
+  RECOVERY_KEY,
+  RENEW_MS,
+  ROTATE,
+  UNUSED,
+  UNUSED_KEPT_MS,
+} from './key-upkeep.ts';
 import { type OwnPackage, OwnPackages, PACKAGES } from './own-packages.ts';
-import { RECOVERY } from './recovery-entry.ts';
-import { RECOVERY_KEY, RecoveryKeys, type RecoveryRecord } from './recovery-keys.ts';
+import { readRecoveryId } from './recovery-entry.ts';
+import { RecoveryKeys, type RecoveryRecord } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
@@ -240,11 +248,14 @@ export class AccountKeys {
     await this.beginUse();
     return this.#queue.run(async () => {
       this.#requireUnlocked();
-      const code = await this.#recovery.create();
-      this.#setState({ hasRecovery: true, recoveryProblem: undefined });
-      // The code already works and has replaced the former one, so it must be shown. The next check repeats this step.
-      await this.#recovery.update('check').catch(() => undefined);
-      return code;
+      return this.#recovery.create(async () => {
+        // The key has already replaced the former one, so a failed check must not hide its code.
+        await this.#check().catch(() =>
+          this.#setState({ hasRecovery: true, recoveryProblem: undefined }),
+        );
+        if (this.#isLocked || !this.#options.state.get().hasRecovery)
+          throw new ClientError('VERSION_CONFLICT', 'another device changed the keys: try again');
+      });
     });
   }
 
@@ -291,8 +302,10 @@ export class AccountKeys {
   /** Creates a new account key and vault. The new keys cannot decrypt anything that was encrypted for the old ones. */
   beginAnew(): Promise<void> {
     return this.#queue.run(async () => {
-      const former = (await this.#vault.read(PACKAGES, RECOVERY, RECOVERY_KEY)).values();
-      const numbers = [...former].map(({ sealed }) => readKeyNumber(sealed));
+      const former = await this.#vault.read(PACKAGES, RECOVERY, RECOVERY_KEY);
+      const recovery = former.get(RECOVERY);
+      if (recovery !== undefined) await this.#recovery.retire([readRecoveryId(recovery.sealed)]);
+      const numbers = [...former.values()].map(({ sealed }) => readKeyNumber(sealed));
       const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
       const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });

@@ -29,6 +29,8 @@ export interface CommitSecret {
 interface ConversationKeysOptions extends ChainOptions {
   /** Resolves once this device has the account's keys. */
   waitForKeys(): Promise<void>;
+  /** Records that the conversation's pending messages must not be sent in plaintext, even after a restart. */
+  requireEncryption(): Promise<void>;
 }
 
 interface ClaimResponse {
@@ -226,7 +228,9 @@ export class ConversationKeys {
     if (!both.every((user) => published.get(user)?.ready === true)) return false;
     // An unlinked device holds the message instead of starting the conversation in plaintext.
     await account.beginUse();
-    if (account.account === undefined) await this.#options.waitForKeys();
+    if (account.account !== undefined) return true;
+    await this.#options.requireEncryption();
+    await this.#options.waitForKeys();
     return true;
   }
 

@@ -75,7 +75,10 @@ export interface EndToEnd extends E2eePort {
    */
   safetyNumber(user: UserId, conversation?: ConversationId): Promise<SafetyNumber | undefined>;
   setVerified(user: UserId, isVerified: boolean, conversation?: ConversationId): Promise<void>;
-  /** Generates a recovery key of 24 letters and digits in groups of four, and invalidates any previous one. */
+  /**
+   * Generates a recovery key of 24 letters and digits in groups of four, and invalidates any previous one. A failed
+   * call may also invalidate the previous key. `state` then reports `recoveryProblem`.
+   */
   newRecoveryCode(): Promise<string>;
   /** Restores the account's keys and history on a locked device. Rejects with BAD_FIELD if the code is wrong. */
   recover(code: string): Promise<void>;

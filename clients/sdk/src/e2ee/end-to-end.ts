@@ -5,6 +5,7 @@ import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contrac
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { createEncryptedConversations } from '../encrypted/encrypted-conversations.ts';
+import type { EncryptionContext } from '../encrypted/encryption-interface.ts';
 import { Cell, type Store } from '../store.ts';
 import { AccountKeys, lockedError } from './account-keys.ts';
 import { createLinkCode } from './codes.ts';
@@ -72,7 +73,10 @@ export function endToEnd(options: EndToEndOptions = {}): EndToEnd {
 }
 
 class Encryption implements EndToEnd, EncryptionPort {
-  readonly conversations: EndToEnd['conversations'] = createEncryptedConversations;
+  readonly conversations: EndToEnd['conversations'] = (port, context) => {
+    this.#context = context;
+    return createEncryptedConversations(port, context);
+  };
   readonly newLinkCode = createLinkCode;
   readonly #options: EndToEndOptions;
   readonly #state = new Cell<EncryptionState>({ phase: 'starting', hasRecovery: false });
@@ -86,6 +90,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     onShareError: () => this.#scheduleCheck(RETRY_MS),
   });
   #client: E2eeClient | undefined;
+  #context: EncryptionContext | undefined;
   #opening: Promise<CryptoContext | undefined> | undefined;
   #opened: CryptoContext | undefined;
   /** True if this device has been approved since it last tried to decrypt its rows. */
@@ -227,7 +232,12 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async newRecoveryCode(): Promise<string> {
-    return (await this.#requireOpen()).account.newRecoveryCode();
+    const { account } = await this.#requireOpen();
+    return account.newRecoveryCode().catch((error: unknown) => {
+      // The server may have stored the new key. The check retires it and reports the problem.
+      this.online();
+      throw error;
+    });
   }
 
   async recover(code: string): Promise<void> {
@@ -497,6 +507,11 @@ class Encryption implements EndToEnd, EncryptionPort {
       onMembers: (keys, sequence, timeMs) =>
         this.#runDetached(() => known.observe(keys, { id, sequence }, timeMs)),
       waitForKeys: () => this.unlockIfUnused().then(() => this.#waitForKeys(account)),
+      requireEncryption: async () => {
+        const { client, store: own } = this.#context ?? {};
+        if (client?.mayWrite())
+          await own?.writeOwn(client.outbox.machine.held.requireEncryption(id));
+      },
       renew: () =>
         this.#runDetached(() => this.#getKeys(id, this.#opened as CryptoContext).renew()),
     });

@@ -2,6 +2,8 @@
 const DAY_MS = 86_400_000;
 
 export const RECORD = ['account'] as const;
+export const RECOVERY = 'recovery';
+export const RECOVERY_KEY = 'recovery-key';
 /** The server writes this entry when devices are removed as a result of a password change or reset. */
 export const ROTATE = 'rotate';
 /** Contains the account key for as long as another device may replace it. */

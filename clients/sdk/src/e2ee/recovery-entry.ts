@@ -18,10 +18,9 @@ import {
   encryptHandover,
   type Handover,
 } from './device-keys.ts';
+import { RECOVERY } from './key-upkeep.ts';
 import type { Bytes, Suite } from './suite.ts';
 import { decryptEntry, encryptEntry, readKeyNumber, type VaultKey } from './vault.ts';
-
-export const RECOVERY = 'recovery';
 
 /** The values that a device needs to encrypt for a recovery key. They cannot decrypt anything. */
 export interface RecoveryRecipient {

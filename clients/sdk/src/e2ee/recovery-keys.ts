@@ -8,6 +8,7 @@ import { badCodeError, createRecoveryCode } from './codes.ts';
 import { encodeJson, type Handover } from './device-keys.ts';
 import type { EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
+import { RECOVERY, RECOVERY_KEY } from './key-upkeep.ts';
 import { PACKAGES } from './own-packages.ts';
 import {
   decryptWithCode,
@@ -19,10 +20,9 @@ import {
   type KeyCoverage,
   readCoverage,
   readRecoveryId,
-  RECOVERY,
   type RecoveryRecipient,
 } from './recovery-entry.ts';
-import type { Suite } from './suite.ts';
+import type { Bytes, Suite } from './suite.ts';
 import { decryptEntry, encryptEntry, readKeyNumber, type Vault, type VaultEntry } from './vault.ts';
 
 interface RecoveryKey extends RecoveryRecipient {
@@ -37,15 +37,23 @@ interface RecoveryKey extends RecoveryRecipient {
 /** The content of the `recovery-key` entry. */
 interface SharedRecovery {
   readonly key?: RecoveryKey | undefined;
-  /** The IDs of former keys, which never receive secrets again, even if the server restores their entries. */
+  /** The IDs and public keys of former keys, which never receive secrets again, even if the server restores their entries. */
   readonly retired?: readonly string[] | undefined;
+}
+
+interface OwnKey {
+  /** Removed when the key is retired, because a stolen device can push an ID out of the `retired` list. */
+  readonly id?: string;
+  readonly publicKey: string;
 }
 
 export interface RecoveryRecord extends SharedRecovery {
   /** The ID in the latest `recovery` entry that this device has seen. */
   readonly seen?: string | undefined;
-  /** The public keys of the codes that this device displayed or received. */
-  readonly own?: readonly string[];
+  /** The keys whose codes this device displayed or received. */
+  readonly own?: readonly OwnKey[];
+  /** The IDs of keys that this device may have stored in the vault without displaying their codes. */
+  readonly pending?: readonly string[];
 }
 
 export type RecoveryState = Pick<EncryptionState, 'hasRecovery' | 'recoveryProblem'>;
@@ -65,7 +73,6 @@ interface RecoveryKeysOptions {
 
 type Entries = ReadonlyMap<string, VaultEntry>;
 
-export const RECOVERY_KEY = 'recovery-key';
 const RETIRED_MAX = 100;
 const OWN_MAX = 10;
 const KNOWN_BY_MAX = 20;
@@ -75,6 +82,7 @@ const TRIES_MAX = 5;
 
 export class RecoveryKeys {
   readonly #options: RecoveryKeysOptions;
+  #creatingId: string | undefined;
 
   constructor(options: RecoveryKeysOptions) {
     this.#options = options;
@@ -85,13 +93,16 @@ export class RecoveryKeys {
    * secrets through it, so the keys must be rotated.
    */
   get isPlanted(): boolean {
-    const { key, own = [] } = this.#options.getRecord();
-    if (key === undefined || own.includes(key.publicKey)) return false;
+    const { key } = this.#options.getRecord();
+    if (key === undefined || this.#isOwn(key)) return false;
     return key.knownBy.includes(this.#options.getDeviceKey());
   }
 
-  /** Returns the new code. Call `update` afterwards. */
-  async create(): Promise<string> {
+  /**
+   * Stores a new key, calls `confirm` and returns the code. If any step fails, nobody has the code, so the next check
+   * retires the key.
+   */
+  async create(confirm: () => Promise<void>): Promise<string> {
     const { vault, suite } = this.#options;
     const code = { code: createRecoveryCode(), userId: this.#options.me() };
     const { publicKey, binding } = await deriveRecipient(code, suite);
@@ -99,18 +110,28 @@ export class RecoveryKeys {
     const encrypted = [...(handover.encrypted ?? []), deriveUsageMarker({ publicKey, binding })];
     const sealed = await encryptWithCode(code, { ...handover, encrypted });
     const former = (await vault.read(RECOVERY)).get(RECOVERY);
-    const version = await vault.put(RECOVERY, sealed, former?.version ?? 0);
+    const id = readRecoveryId(sealed);
     const key = {
-      id: readRecoveryId(sealed),
+      id,
       publicKey,
       binding,
       accountKey: handover.publicKey,
       coverage: getCoverage(handover.vaultKeys),
       knownBy: [this.#options.getDeviceKey()],
     };
-    await this.observe(new Map([[RECOVERY, { name: RECOVERY, version, sealed }]]));
-    await this.#save({ key, own: this.#listOwnWith(publicKey) });
-    return code.code;
+    const { pending = [] } = this.#options.getRecord();
+    await this.#save({ pending: [...pending, id].slice(-OWN_MAX) });
+    this.#creatingId = id;
+    try {
+      const version = await vault.put(RECOVERY, sealed, former?.version ?? 0);
+      await this.observe(new Map([[RECOVERY, { name: RECOVERY, version, sealed }]]));
+      await this.#save({ key, own: this.#listOwnWith({ id, publicKey }) });
+      await confirm();
+      await this.#save({ pending });
+      return code.code;
+    } finally {
+      this.#creatingId = undefined;
+    }
   }
 
   /** Returns the account's secrets. The next `update` tells the other devices that this one knows the code. */
@@ -120,24 +141,36 @@ export class RecoveryKeys {
     const recipient = await deriveRecipient(code, suite);
     const entry = (await vault.read(RECOVERY)).get(RECOVERY);
     const handover = entry && (await decryptWithCode(code, entry.sealed, suite));
-    if (handover === undefined) throw badCodeError('is incorrect');
-    await this.#save({ own: this.#listOwnWith(recipient.publicKey) });
+    if (entry === undefined || handover === undefined) throw badCodeError('is incorrect');
+    const own = { id: readRecoveryId(entry.sealed), publicKey: recipient.publicKey };
+    await this.#save({ own: this.#listOwnWith(own) });
     const marker = deriveUsageMarker(recipient);
     return { ...handover, encrypted: (handover.encrypted ?? []).filter((id) => id !== marker) };
   }
 
-  retire(ids: readonly string[]): Promise<void> {
-    const { key, retired = [] } = this.#options.getRecord();
-    const all = [...new Set([...retired, ...ids])].slice(-RETIRED_MAX);
-    return this.#save({ retired: all, key: key && all.includes(key.id) ? undefined : key });
+  /** The writer of an entry chooses its ID, so this also retires the public key, if this device knows it. */
+  retire(names: readonly string[]): Promise<void> {
+    const { key, retired = [], own } = this.#options.getRecord();
+    const all = new Set([...retired, ...names]);
+    for (const { id, publicKey } of [...(own ?? []), ...(key ? [key] : [])])
+      if (id !== undefined && (all.has(id) || all.has(publicKey))) all.add(publicKey).add(id);
+    const forgetId = (each: OwnKey): OwnKey =>
+      all.has(each.publicKey) ? { publicKey: each.publicKey } : each;
+    return this.#save({
+      retired: [...all].slice(-RETIRED_MAX),
+      key: key && all.has(key.id) ? undefined : key,
+      ...(own && { own: own.map(forgetId) }),
+    });
   }
 
   /** Notes which key the vault holds. This needs no secrets, so a locked device calls it instead of `update`. */
   async observe(found: Entries): Promise<void> {
     const entry = found.get(RECOVERY);
     const id = entry && readRecoveryId(entry.sealed);
-    const { seen, key } = this.#options.getRecord();
-    await this.retire([seen, key?.id].flatMap((each) => (each && each !== id ? [each] : [])));
+    const { seen, key, pending = [] } = this.#options.getRecord();
+    const replaced = [seen, key?.id].flatMap((each) => (each && each !== id ? [each] : []));
+    const neverDisplayed = pending.filter((each) => each === id && each !== this.#creatingId);
+    await this.retire([...replaced, ...neverDisplayed]);
     await this.#save({ seen: id });
   }
 
@@ -150,7 +183,7 @@ export class RecoveryKeys {
       );
       try {
         await this.observe(found);
-        const shared = await this.#merge(found.get(RECOVERY_KEY));
+        const shared = await this.#merge(found.get(RECOVERY_KEY), mode);
         await this.#updateEntry(found, mode);
         await this.#publish(found.get(RECOVERY_KEY), shared, mode);
         return found;
@@ -163,7 +196,7 @@ export class RecoveryKeys {
   getState(found: Entries, isLocked: boolean): RecoveryState {
     const { key, retired = [] } = this.#options.getRecord();
     const [entry, packages] = [found.get(RECOVERY), found.get(PACKAGES)];
-    const [newest = Infinity] = (entry && readCoverage(entry.sealed)) ?? [];
+    const [newest = Infinity] = (entry && readCoverage(entry.sealed)) ?? key?.coverage ?? [];
     const isValid =
       entry !== undefined &&
       !retired.includes(readRecoveryId(entry.sealed)) &&
@@ -174,24 +207,32 @@ export class RecoveryKeys {
     return { hasRecovery: false, ...(hadKey && { recoveryProblem: 'invalidated' }) };
   }
 
-  /** Returns the vault's record, or undefined if this device cannot decrypt it. */
-  async #merge(entry: VaultEntry | undefined): Promise<SharedRecovery | undefined> {
+  /** Returns the vault's record, or undefined if this device cannot read it. */
+  async #merge(
+    entry: VaultEntry | undefined,
+    mode: 'check' | 'rotation',
+  ): Promise<SharedRecovery | undefined> {
     const { vaultKeys, publicKey: accountKey } = this.#options.buildHandover();
     const open = entry && (await decryptEntry(entry, vaultKeys));
-    const shared = open && (JSON.parse(new TextDecoder().decode(open)) as SharedRecovery);
-    const { key: held, seen, own = [] } = this.#options.getRecord();
+    const shared = open && parseShared(open);
+    const { key: held, seen, own = [], retired: former = [] } = this.#options.getRecord();
     const offered = seen !== undefined && shared?.key?.id === seen ? shared.key : undefined;
     // A removed device can write with an older vault key, so such a record can restrict a key but not introduce one.
     const isNewest = entry !== undefined && readKeyNumber(entry.sealed) === vaultKeys[0]?.number;
-    const isTrusted = isNewest || own.includes(offered?.publicKey ?? '');
+    const isTrusted = isNewest || (offered !== undefined && this.#isOwn(offered));
     const key = held ?? (isTrusted ? offered : undefined);
     const retired = [...(shared?.retired ?? [])];
+    if (offered !== undefined && former.includes(offered.publicKey)) retired.push(offered.id);
     if (key !== undefined) {
-      const self = own.includes(key.publicKey) ? [this.#options.getDeviceKey()] : [];
+      // A device that knows the code knows it under any ID.
+      const knowsCode = own.some(({ publicKey }) => publicKey === key.publicKey);
+      const self = knowsCode ? [this.#options.getDeviceKey()] : [];
       const knownBy = [...new Set([...key.knownBy, ...(offered?.knownBy ?? []), ...self])].sort();
       const isTooLong = knownBy.length > KNOWN_BY_MAX || knownBy.includes(TOO_MANY);
       const isContested = offered !== undefined && offered.publicKey !== key.publicKey;
-      if (isContested || key.accountKey !== accountKey) retired.push(key.id);
+      // An unreadable record may name further devices that know the key.
+      const isUncertain = mode === 'rotation' && entry !== undefined && shared === undefined;
+      if (isContested || isUncertain || key.accountKey !== accountKey) retired.push(key.id);
       await this.#save({ key: { ...key, knownBy: isTooLong ? [TOO_MANY] : knownBy } });
     }
     await this.retire(retired);
@@ -202,9 +243,9 @@ export class RecoveryKeys {
     const { vault, suite } = this.#options;
     const entry = found.get(RECOVERY);
     if (entry === undefined) return;
-    const { key } = this.#options.getRecord();
+    const { key, retired = [] } = this.#options.getRecord();
     const handover = this.#options.buildHandover();
-    if (mode === 'check') {
+    if (mode === 'check' && !retired.includes(readRecoveryId(entry.sealed))) {
       if (key === undefined) return;
       const [newest, count] = readCoverage(entry.sealed) ?? key.coverage;
       const [ownNewest, ownCount] = getCoverage(handover.vaultKeys);
@@ -249,14 +290,35 @@ export class RecoveryKeys {
     await this.#options.vault.put(RECOVERY_KEY, sealed, entry?.version ?? 0);
   }
 
-  #listOwnWith(publicKey: string): string[] {
+  #isOwn(key: RecoveryKey): boolean {
     const { own = [] } = this.#options.getRecord();
-    return [...own.filter((each) => each !== publicKey), publicKey].slice(-OWN_MAX);
+    return own.some(({ id, publicKey }) => id === key.id && publicKey === key.publicKey);
+  }
+
+  #listOwnWith(key: OwnKey): OwnKey[] {
+    const { own = [] } = this.#options.getRecord();
+    return [...own.filter(({ publicKey }) => publicKey !== key.publicKey), key].slice(-OWN_MAX);
   }
 
   async #save(change: RecoveryRecord): Promise<void> {
     const before = { retired: [], ...this.#options.getRecord() };
     const record = { ...before, ...change };
     if (JSON.stringify(record) !== JSON.stringify(before)) await this.#options.save(record);
+  }
+}
+
+/** Returns undefined for a malformed record, which a stolen device could otherwise use to block the rotation. */
+function parseShared(bytes: Bytes): SharedRecovery | undefined {
+  try {
+    const { key, retired = [] } = JSON.parse(new TextDecoder().decode(bytes)) as SharedRecovery;
+    const texts = key === undefined ? [] : [key.id, key.publicKey, key.binding, key.accountKey];
+    const isValid =
+      [texts, retired, key ? key.knownBy : []].every((list) =>
+        list.every((each) => typeof each === 'string'),
+      ) &&
+      (key === undefined || key.coverage.every((each) => Number.isInteger(each)));
+    return isValid ? { key, retired } : undefined;
+  } catch {
+    return undefined;
   }
 }

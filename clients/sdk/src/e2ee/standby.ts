@@ -17,6 +17,8 @@ import {
   CHECK_MS,
   PACKAGES_MAX,
   RECORD,
+  RECOVERY,
+  RECOVERY_KEY,
   RENEW_MS,
   RETRY_MS,
   ROTATE,
@@ -148,13 +150,16 @@ export class Standby {
     const device = `device/${client.deviceId()}`;
     const [{ accounts: [own] = [] }, found] = await Promise.all([
       client.call<{ readonly accounts?: readonly PublishedKey[] }>('Keys.Get', {}),
-      this.#vault.read(UNUSED, ROTATE, device),
+      this.#vault.read(UNUSED, ROTATE, RECOVERY, RECOVERY_KEY, device),
       this.#encrypted.share(),
     ]);
     const offered = found.get(UNUSED);
     if (!own || !offered || toBase64(offered.sealed) !== own.accountKey) return undefined;
     if (!client.isOptional() || this.#encrypted.recent.length > 0) return undefined;
     if (own.stranded || found.has(ROTATE) || !found.has(device)) return undefined;
+    // Only the encryption code can determine `hasRecovery` and `recoveryProblem`.
+    if (found.has(RECOVERY) || found.has(RECOVERY_KEY) || record.recovery?.retired?.length)
+      return undefined;
     const nowMs = client.host.nowMs();
     const { publicKey, vaultKeys } = record.secrets;
     if (publicKey !== own.accountKey)

@@ -90,8 +90,9 @@ export async function encryptEntry(name: string, open: Bytes, key: VaultKey): Pr
   return concatBytes([head, await cipher.seal(open, nonce, new TextEncoder().encode(name))]);
 }
 
-/** Returns the number of the vault key that encrypted the entry. */
+/** Returns the number of the vault key that encrypted the entry, or 0 if the entry is too short. */
 export function readKeyNumber(sealed: Bytes): number {
+  if (sealed.length < HEAD_BYTES) return 0;
   return new DataView(sealed.buffer, sealed.byteOffset).getUint32(1);
 }
 

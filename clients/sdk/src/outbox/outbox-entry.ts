@@ -61,6 +61,8 @@ export interface OutboxEntry {
   readonly after?: Key;
   /** True if the send's files have not been uploaded yet. */
   readonly hasFiles?: boolean;
+  /** True if the send was held for encryption. It fails once instead of being transmitted in plaintext. */
+  readonly mustEncrypt?: boolean;
   /** The latest row that was known when the send was created, if any. The send's own row must come after it. */
   readonly above?: Cursor;
   /**

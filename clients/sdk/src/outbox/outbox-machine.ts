@@ -28,8 +28,10 @@ import type { ConversationId } from '../protocol/contract.ts';
 import type { EventContext } from '../host.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 import { DoubtfulSends } from './doubtful-sends.ts';
+import { HeldSends } from './held-sends.ts';
 import { OutboxState } from './outbox-state.ts';
 import {
+  type Failure,
   type OutboxEntry,
   toBody,
   toPut,
@@ -52,10 +54,19 @@ import { ResponseHandler } from './response-handler.ts';
 
 export const ENTRIES_MAX = 10_000;
 
+/** `retry()` sends the message in plaintext, so only a UI that explains this cause should offer it. */
+const NOT_ENCRYPTED: Failure = {
+  reason: 'ENCRYPTION_MISMATCH',
+  retryable: false,
+  metadata: { cause: 'not_encrypted' },
+  message: 'the message was held for encryption, but the conversation is not encrypted',
+};
+
 export class OutboxMachine {
   readonly #contents = new OutboxState();
   readonly #responses = new ResponseHandler(this.#contents);
   readonly #doubtful = new DoubtfulSends(this.#contents);
+  readonly held: HeldSends = new HeldSends(this.#contents);
   #isLive = false;
   /** True if the server has reported its time since the client started. */
   #wasLive = false;
@@ -242,7 +253,10 @@ export class OutboxMachine {
       if (send.step !== 'queued' || send.entry.action !== entry.action) continue;
       if (sealed === undefined) send.entry = { ...send.entry, action };
       else if ('reason' in sealed) this.#contents.fail(send, sealed);
-      else send.entry = { ...send.entry, action, body: sealed };
+      else if (send.entry.mustEncrypt && !sealed.sealed && !sealed.delete) {
+        send.entry = { ...send.entry, mustEncrypt: false };
+        this.#contents.fail(send, NOT_ENCRYPTED);
+      } else send.entry = { ...send.entry, action, body: sealed };
     }
   }
 

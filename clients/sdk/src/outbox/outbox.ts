@@ -203,7 +203,12 @@ export class Outbox {
     ref: SendRef = new SendRef(entry.key),
   ): MessageRef {
     const { key } = entry;
-    const whole = { ...entry, ordinal: this.#nextOrdinal++, queuedServerMs: this.#clock.nowMs() };
+    const whole = {
+      ...entry,
+      ...(this.machine.held.isEncryptionRequired(entry.conversationId) && { mustEncrypt: true }),
+      ordinal: this.#nextOrdinal++,
+      queuedServerMs: this.#clock.nowMs(),
+    };
     ref.held(this.#createActions(key), undefined);
     this.refs.set(key, ref);
     this.#step({ is: 'added', entry: whole });
@@ -358,25 +363,33 @@ export class Outbox {
     // Only later sends in the same conversation wait for a lookup.
     for (const entry of entries.filter(hasLookups))
       void this.#resolveLookups(entry).then((action) => ended([{ entry, action }]));
-    const resolved = entries.filter((entry) => !hasLookups(entry));
-    const results = resolved.map((entry) => {
-      const resolving = this.#content.resolveMentions?.(entry.conversationId, toBody(entry.action));
-      if (resolving !== undefined) return this.#encryptResolved(entry, resolving);
-      const sealing = { key: entry.key };
-      const sealed = this.#content.seal(entry.conversationId, toBody(entry.action), sealing);
-      if (!(sealed instanceof Promise)) return { entry, sealed };
-      return sealed.then(
-        (body) => ({ entry, sealed: body }),
-        (error: unknown) => ({ entry, sealed: toFailure(toRejection(error)) }),
-      );
-    });
-    // If all results are already available, continue synchronously.
-    if (results.every((result) => 'entry' in result)) ended(results);
-    else void Promise.all(results.map(async (result) => result)).then(ended);
+    // A conversation can wait for keys indefinitely, so it must not delay the others.
+    const byConversation = new Map<ConversationId, (EncryptResult | Promise<EncryptResult>)[]>();
+    for (const entry of entries.filter((each) => !hasLookups(each))) {
+      const earlier = byConversation.get(entry.conversationId) ?? [];
+      byConversation.set(entry.conversationId, [...earlier, this.#encryptEntry(entry)]);
+    }
+    const available: EncryptResult[] = [];
+    for (const results of byConversation.values())
+      if (results.every((result) => 'entry' in result)) available.push(...results);
+      else void Promise.all(results.map(async (result) => result)).then(ended);
+    if (available.length > 0) ended(available);
+  }
+
+  #encryptEntry(entry: OutboxEntry): EncryptResult | Promise<EncryptResult> {
+    const resolving = this.#content.resolveMentions?.(entry.conversationId, toBody(entry.action));
+    if (resolving !== undefined) return this.#encryptResolved(entry, resolving);
+    const sealing = { key: entry.key };
+    const sealed = this.#content.seal(entry.conversationId, toBody(entry.action), sealing);
+    if (!(sealed instanceof Promise)) return { entry, sealed };
+    return sealed.then(
+      (body) => ({ entry, sealed: body }),
+      (error: unknown) => ({ entry, sealed: toFailure(toRejection(error)) }),
+    );
   }
 
   /** Returns the action unchanged after a disconnect, so that the lookup is repeated on the next connection. */
-  async #resolveLookups({ conversationId: id, action }: OutboxEntry): Promise<Action> {
+  async #resolveLookups({ conversationId: id, action, mustEncrypt }: OutboxEntry): Promise<Action> {
     if (!('content' in action && action.content.text)) return action;
     const { text } = action.content;
     const endMs = this.#host.monotonicMs() + LOOKUP_MS_MAX;
@@ -384,7 +397,7 @@ export class Outbox {
     for (;;)
       try {
         // As with files, the server must not see the text if the conversation may turn out to be encrypted.
-        if (!(await this.#content.mustEncryptFiles?.(id)))
+        if (!mustEncrypt && !(await this.#content.mustEncryptFiles?.(id)))
           matches = await fetchMatches(this.#hooks.server, id, text);
         break;
       } catch (error) {
@@ -510,7 +523,9 @@ export class Outbox {
     if (this.#files === undefined) return ended({ reason: 'FEATURE_DISABLED', retryable: false });
     const id = this.machine.entry(key)?.conversationId ?? '';
     this.#files.upload(key, {
-      mustEncrypt: async () => (await this.#content.mustEncryptFiles?.(id)) === true,
+      mustEncrypt: async () =>
+        (await this.#content.mustEncryptFiles?.(id)) === true ||
+        this.machine.entry(key)?.mustEncrypt === true,
       progress: (done) => this.refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
       done: (files) =>
         ended(files.map((file) => toAcceptedAttachment(file, this.#hooks.server.featureLevel))),

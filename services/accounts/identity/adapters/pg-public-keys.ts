@@ -70,6 +70,11 @@ const PUT_DEVICE = `insert into keyed_devices (device_id, user_id)
 const LEFT =
   'select count(*) as packages from key_packages where user_id = $1 and package is not null';
 
+/** The text form of `d.device_id`, as `encodeId` writes it. Version 0.5.0 stored `capable/` entries without `device_id`. */
+const DEVICE_ID_TEXT = `'dev_' || (select string_agg(substr('0123456789abcdefghjkmnpqrstvwxyz',
+    substring(B'00' || ('x' || replace(d.device_id::text, '-', ''))::bit(128) from i * 5 + 1 for 5)::bit(5)::int + 1,
+    1), '' order by i) from generate_series(0, 25) i)`;
+
 /**
  * Ended sessions are ignored when checking devices. A device without keys is no obstacle if it has a `capable/` entry
  * and can still get the keys. Other clients cannot encrypt, or would send plaintext without a warning.
@@ -84,8 +89,8 @@ const FIND: Statement = {
           and s.refresh_expires_at > $3 and s.expires_at > $3
           and greatest(s.last_seen_at, d.last_seen_at) > $4
           and not exists (select 1 from keyed_devices m where m.device_id = d.device_id)
-          and (is_lost or not exists (select 1 from vault_entries v where v.device_id = d.device_id
-            and v.name like 'capable/%' and v.sealed <> ''))) as is_ready,
+          and (is_lost or not exists (select 1 from vault_entries v where v.user_id = k.user_id
+            and v.name = ('capable/' || ${DEVICE_ID_TEXT}) collate "C" and v.sealed <> ''))) as is_ready,
       case when k.user_id = $2 then (select count(*) from key_packages p
         where p.user_id = k.user_id and p.package is not null) else 0 end as packages
     from account_keys k cross join lateral (select
