@@ -106,7 +106,9 @@ export class DishonestSimulation {
       const ana = await this.#start(ANA);
       this.#devices = [ana, await this.#start(BO)];
       const spy = await this.#start(SPY);
-      await this.#createKey(this.#random.pick([ana, await this.#link(ana)]));
+      const linked = await this.#link(ana);
+      // A random draw here would change the scenarios that tests replay by their seeds.
+      await this.#createKey(this.#options.seed % 2 === 0 ? ana : linked);
       this.#group = this.#server.createGroup(1, [ANA, BO]).id;
       // Record the same state that `client.encrypted.createGroup` would.
       ana.port.markEncrypted(this.#group);
