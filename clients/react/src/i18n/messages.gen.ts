@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 648;
+export const MESSAGE_COUNT = 649;
 
 export type Messages = {
   emojiData: string;
@@ -198,6 +198,7 @@ export type Messages = {
   discard: string;
   retry: string;
   doNotSend: string;
+  resendUnencrypted: string;
   sendAgain: string;
   tryAgain: string;
   limits: {

@@ -41,6 +41,18 @@ describe('row failures', () => {
       assert.match(getFailure({ ...ROW, pending })?.text ?? '', expected);
     });
 
+  it('offer to send a message that was held for encryption, and warn that it will not be encrypted', () => {
+    const pending = createMessageRef({
+      is: 'FAILED',
+      reason: 'ENCRYPTION_MISMATCH',
+      metadata: { cause: 'not_encrypted' },
+      retryable: false,
+    });
+    const failure = getFailure({ ...ROW, pending });
+    assert.equal(failure?.retryable, true);
+    assert.match(failure.text, /won’t be encrypted/);
+  });
+
   it('report a rejected change and whether it can be retried', () => {
     const change = createMessageRef({
       is: 'FAILED',

@@ -51,6 +51,9 @@ function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | unde
   if (state.metadata?.['cause'] === 'history_unavailable')
     return { ...known, text: `${what} ${strings.olderUnavailable}` };
   const cause = state.metadata?.['cause'] ?? '';
+  // The SDK marks this as final, so that no program resends it without asking.
+  if (cause === 'not_encrypted')
+    return { ...known, retryable: true, text: `${what} ${strings.resendUnencrypted}` };
   const fileText = strings.fileCauses[cause];
   const isTemporary = cause === 'scan_failed' || state.reason === 'BACKEND_UNAVAILABLE';
   if (fileText !== undefined)
