@@ -219,6 +219,26 @@ describe('pushes from a store to its gateways', () => {
     ]);
   });
 
+  it('update unread counts after a delete even if the conversation is evicted before the sweep', async () => {
+    const limits = { shards: 1, residentBytesMax: 1, flushIntervalMs: 20 };
+    const node = await TestNode.create({ limits });
+    const gateway = node.connectGateway();
+    gateway.addRoutes([[13, CEM]]);
+    const conversation = setUpGroup(gateway);
+    gateway.command(buildMessage(1, { to: conversation, mentions: [CEM] }));
+    await node.time.settle();
+    gateway.got.length = 0;
+    gateway.command(buildMessage(2, { to: conversation, bodyKind: BODY_KIND.delete, target: 2 }));
+    await node.time.advance(2000);
+    const counts = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
+      const input = new ByteReader(payload);
+      readHandles(input);
+      const decoded = decodeReceipts(input);
+      return decoded.is === 'me' ? [[decoded.unreadCount, decoded.mentionCount, decoded.head]] : [];
+    });
+    assert.deepEqual(counts, [[0, 0, 3]]);
+  });
+
   it('flag large groups for heads, and send the conversation first to a mentioned user (R185)', async () => {
     const node = await TestNode.create({ limits: { groupHeadsMembersMin: 3 } });
     const gateway = node.connectGateway();

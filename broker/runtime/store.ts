@@ -363,6 +363,7 @@ export class Store implements Metered {
     const counts = new GroupCounts({
       machines,
       isStopped,
+      loadConversation: (conversation) => this.reads.loadConversation(conversation),
       planner,
       routes,
       getEpoch,

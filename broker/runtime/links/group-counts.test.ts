@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { retryError } from '../../../core/errors.ts';
 import type { ReceiptsPayload } from '../../../core/link-payload.ts';
 import { BODY_KIND } from '../../../core/row.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
@@ -20,7 +21,10 @@ class SlowTime extends VirtualTime {
   }
 }
 
-function setUpCounts(shard: Shard): {
+function setUpCounts(
+  shard: Shard,
+  options: Partial<ConstructorParameters<typeof GroupCounts>[0]> = {},
+): {
   readonly counts: GroupCounts;
   readonly notified: ReceiptsPayload[];
   readonly time: VirtualTime;
@@ -38,11 +42,22 @@ function setUpCounts(shard: Shard): {
     getEpoch: () => 1,
     clock: time,
     timers: time,
+    loadConversation: () => Promise.resolve(),
+    ...options,
   });
   const peekLatest = ({ conversation }: { conversation: Uint8Array }): Uint8Array[] =>
     shard.rows.get(conversation.join()) ?? [];
   counts.setReads({ peekLatest } as unknown as BlockReads);
   return { counts, notified, time };
+}
+
+/** Returns a group in which the reader has not read row 2, which is deleted. */
+function createGroupWithDelete(shard: Shard): Uint8Array {
+  const { id } = shard.createGroup(AUTHOR, [READER]);
+  const sent = { to: id, from: AUTHOR, outbox: testId(1, 7) };
+  const target = getSequence(shard.send({ ...sent, clientSeq: 1 }));
+  shard.send({ ...sent, clientSeq: 2, after: 1, bodyKind: BODY_KIND.delete, target });
+  return id;
 }
 
 describe('receipt counts of many busy groups', () => {
@@ -99,16 +114,40 @@ describe('unread counts after messages are deleted', () => {
 
   it('are sent by a former follower once a gateway resumes the feed', async () => {
     const shard = new Shard();
-    const { id } = shard.createGroup(AUTHOR, [READER]);
+    const id = createGroupWithDelete(shard);
     const { counts, notified, time } = setUpCounts(shard);
-    const sent = { to: id, from: AUTHOR, outbox: testId(1, 7) };
-    const target = getSequence(shard.send({ ...sent, clientSeq: 1 }));
-    shard.send({ ...sent, clientSeq: 2, after: 1, bodyKind: BODY_KIND.delete, target });
-    counts.onDelete(0, id, target, false);
+    counts.onDelete(0, id, 2, false);
     await Promise.all([counts.sweep(), time.settle()]);
     assert.equal(notified.length, 0);
     counts.repeatUnreadCounts(0);
     await Promise.all([counts.sweep(), time.settle()]);
     assert.ok(notified.some((payload) => payload.is === 'me'));
+  });
+
+  it('are sent in a later sweep if the store is too busy to load the conversation', async () => {
+    const shard = new Shard();
+    const id = createGroupWithDelete(shard);
+    const machines = [new Shard().machine];
+    const { counts, notified, time } = setUpCounts(shard, {
+      machines,
+      loadConversation: () => Promise.reject(retryError('OVERLOADED', 'too many loads')),
+    });
+    counts.onDelete(0, id, 2, true);
+    await Promise.all([counts.sweep(), time.settle()]);
+    assert.equal(notified.length, 0);
+    machines[0] = shard.machine;
+    await Promise.all([counts.sweep(), time.settle()]);
+    assert.equal(notified.length, 2);
+  });
+
+  it('are sent from the shard to which a split has moved the conversation', async () => {
+    const child = new Shard();
+    const id = createGroupWithDelete(child);
+    const machines = [new Shard().machine, child.machine];
+    const { counts, notified, time } = setUpCounts(child, { machines });
+    counts.onMarker(0, id);
+    counts.onDelete(1, id, 2, true);
+    await Promise.all([counts.sweep(), time.settle()]);
+    assert.equal(notified.filter((payload) => payload.is === 'me').length, 2);
   });
 });

@@ -4,6 +4,7 @@
  * edit that changes mentions, connected members who had not read the message receive their new counts.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
 import { IdMap } from '../../../core/id-map.ts';
 import type { ReceiptCounts } from '../../../core/link-payload.ts';
 import { countsAsMessage, RowView } from '../../../core/row.ts';
@@ -19,7 +20,8 @@ const QUIET_SWEEPS_MAX = 60;
 
 interface WatchedGroup {
   readonly conversation: Uint8Array;
-  readonly shard: number;
+  /** A split can move the conversation to another shard. */
+  shard: number;
   isMarked: boolean;
   /** The latest row deleted since the last sweep, or 0 if none. */
   deletedThrough: number;
@@ -34,6 +36,8 @@ interface GroupCountsOptions {
   readonly machines: readonly ConversationMachine[];
   /** A stopped shard's state may be partially updated. */
   readonly isStopped?: (shard: number) => boolean;
+  /** Loads an evicted conversation into its shard's machine. */
+  readonly loadConversation: (conversation: Uint8Array) => Promise<unknown>;
   readonly planner: Planner;
   readonly routes: Routes;
   readonly getEpoch: (shard: number) => number;
@@ -102,7 +106,10 @@ export class GroupCounts {
 
   #watch(shard: number, conversation: Uint8Array): WatchedGroup {
     const known = this.#watched.get(conversation);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      known.shard = shard;
+      return known;
+    }
     const watched: WatchedGroup = {
       conversation: conversation.slice(),
       shard,
@@ -121,22 +128,46 @@ export class GroupCounts {
     return isStopped?.(shard) === true ? undefined : machines[shard]?.view(conversation);
   }
 
+  /** Clients cannot compute these counts, so a recount that does not finish is repeated in the next sweep. */
   async #recount(watched: WatchedGroup): Promise<void> {
-    const { planner, routes, getEpoch } = this.#options;
-    const { shard, deletedThrough } = watched;
+    const { deletedThrough } = watched;
     watched.deletedThrough = 0;
+    if (!(await this.#sendUnreadCounts(watched, deletedThrough)))
+      watched.deletedThrough = Math.max(watched.deletedThrough, deletedThrough);
+  }
+
+  /** Returns false if the conversation is unavailable. The store can evict it before the sweep, or during any yield. */
+  async #sendUnreadCounts(watched: WatchedGroup, deletedThrough: number): Promise<boolean> {
+    const { planner, routes, getEpoch } = this.#options;
+    if (this.#getView(watched) === undefined) await this.#tryLoad(watched);
+    const members = this.#getView(watched);
+    if (members === undefined) return false;
     const connected: Uint8Array[] = [];
-    this.#getView(watched)?.forEachMember((user) => {
+    members.forEachMember((user) => {
       if (routes.get(user) !== undefined) connected.push(user.slice());
       return true;
     });
     for (const user of connected) {
       // A view is valid only during the current event loop iteration.
-      const view = this.#getView(watched);
-      if (view === undefined) return;
-      const origin = { shard, epoch: getEpoch(shard), index: 0 };
+      let view = this.#getView(watched);
+      if (view === undefined) {
+        await this.#tryLoad(watched);
+        view = this.#getView(watched);
+      }
+      if (view === undefined) return false;
+      const origin = { shard: watched.shard, epoch: getEpoch(watched.shard), index: 0 };
       planner.sendOwnMarkers(origin, view, user, deletedThrough);
       if (this.#slices.isOver) await this.#slices.yieldToLoop();
+    }
+    return true;
+  }
+
+  async #tryLoad({ conversation }: WatchedGroup): Promise<void> {
+    try {
+      await this.#options.loadConversation(conversation);
+    } catch (error) {
+      // The store is overloaded, or no longer leads the shard.
+      if (!(error instanceof ParleyError)) throw error;
     }
   }
 
