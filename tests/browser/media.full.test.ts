@@ -107,6 +107,8 @@ describe('files in a browser (R060, R061)', () => {
     assert.equal(await name(), 'two.webp');
     await ana.page.keyboard.press('ArrowLeft');
     assert.equal(await name(), 'one.webp');
+    // A photo can be zoomed once its original has replaced the placeholder.
+    await viewer.locator('> img[alt="one.webp"]').waitFor();
     await ana.page.keyboard.press('+');
     assert.match((await viewer.locator('> img').getAttribute('style')) ?? '', /scale\(1\.5\)/);
     await ana.page.keyboard.press('Escape');
