@@ -329,12 +329,9 @@ describe('files in a browser (R060, R061)', () => {
 
   it('an image that the recipient’s browser cannot decode can be downloaded', async () => {
     const caller = await logIn(fixture.server.url, bo.username);
-    const mediaId = await new MediaClient(caller, caller.token, caller.userId).upload(
-      heicWithGps(),
-      {
-        mimeType: 'image/jpeg',
-      },
-    );
+    const sender = new MediaClient(caller, caller.token, caller.userId);
+    const mediaId = await sender.upload(heicWithGps(), { mimeType: 'image/jpeg' });
+    await sender.waitForProcessed(mediaId);
     const attachments = [{ mediaId, name: 'renamed.jpg', mimeType: 'image/jpeg' }];
     const { userId } = await logIn(fixture.server.url, ana.username);
     await sendMessage(caller, `direct:${userId}`, { attachments });
@@ -371,6 +368,7 @@ describe('files in a browser (R060, R061)', () => {
     const sender = new MediaClient(caller, caller.token, caller.userId);
     const { buffer, mimeType } = await createPhoto(ana.page, 'many.jpg');
     const mediaId = await sender.upload(buffer, { mimeType });
+    await sender.waitForProcessed(mediaId);
     for (let i = 0; i < 250; i++) {
       const picture = { mediaId, mimeType, width: 800, height: 300 + ((i * 70) % 900) };
       const attachments = Array.from({ length: i % 2 === 0 ? 1 : 3 }, () => picture);
