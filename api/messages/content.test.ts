@@ -323,7 +323,7 @@ describe('content', () => {
       [{ ...sealed, mlsEpoch: -1 }, 'BAD_FIELD body.sealed.mlsEpoch'],
       [{ ...sealed, mediaIds: ['x'] }, 'BAD_ID body.sealed.mediaIds[0]'],
       [
-        { ...sealed, mediaIds: Array.from({ length: 12 }, () => MEDIA) },
+        { ...sealed, mediaIds: Array.from({ length: 22 }, () => MEDIA) },
         'BAD_FIELD body.sealed.mediaIds',
       ],
       [{ ...sealed, welcome: 'AAAA' }, 'BAD_FIELD body.sealed.kind'],
