@@ -264,7 +264,7 @@ describe('writing and reading', () => {
       await page.getByLabel(/^Group name/).fill('Private');
       await page.getByRole('switch', { name: 'End-to-end encrypted' }).click();
       await page.getByRole('button', { name: /^Create group \(/ }).click();
-      await page.getByRole('heading', { name: 'Private' }).waitFor();
+      await page.getByRole('heading', { name: 'Private', level: 1 }).waitFor();
     });
 
     it('sends the text of a reminder only after the user has read where it goes', async () => {
