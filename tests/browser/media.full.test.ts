@@ -232,6 +232,29 @@ describe('files in a browser (R060, R061)', () => {
     await bo.page.keyboard.press('Escape');
   });
 
+  it('a click opens a photo that finishes loading while the button is down', async () => {
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    await bo.device.context.route('**/v1/files/**', async (route) => {
+      await released;
+      await route.continue();
+    });
+    await chooseFiles(ana.page, await png('slow.png', 40, 30));
+    await sendStaged(ana.page);
+    const tile = bo.page.getByRole('button', { name: 'Photo slow.webp' });
+    await tile.locator('.progress-ring').waitFor();
+    await tile.hover();
+    await bo.page.mouse.down();
+    release();
+    await tile.locator('img:not(.tiny)').waitFor();
+    await bo.page.mouse.up();
+    await bo.device.context.unroute('**/v1/files/**');
+    await bo.page.locator('.viewer > img').waitFor();
+    await bo.page.keyboard.press('Escape');
+  });
+
   it('a download can be canceled, and started again', async () => {
     const chart = { name: 'chart.bin', mimeType: '', buffer: Buffer.from('a chart') };
     await chooseFiles(ana.page, chart);
