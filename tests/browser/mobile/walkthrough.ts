@@ -231,7 +231,7 @@ export function testWebBuild(): void {
     await app.context().setOffline(true);
     await app.context().setOffline(false);
     proxy.clearFaults();
-    await waitForImage(web.locator('.row', { hasText: 'My train' }), 1600);
+    await waitForImage(web.locator('.row', { hasText: 'My train' }), 480);
     await findMessage('Where are you?').waitFor();
     await waitForReceipt('In a tunnel', 'Read');
     assert.deepEqual((await readTexts(web)).slice(earlier), [
