@@ -1,7 +1,6 @@
 /** The signed-in screens, in the platform's own navigation stack. */
 import { saveNotificationLanguage } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
-import type { MessageTarget } from '@parley/sdk/react-native';
+import { useClient } from '@parley/sdk/react';
 import {
   DefaultTheme,
   NavigationContainer,
@@ -9,73 +8,81 @@ import {
 } from '@react-navigation/native';
 import { createNativeStackNavigator } from '@react-navigation/native-stack';
 import { useEffect, useState } from 'react';
+import { I18nManager } from 'react-native';
 import { useSession } from './account/session-context.ts';
-import { SettingsScreen } from './account/settings-screen.tsx';
 import { ChatScreen } from './chat/chat-screen.tsx';
+import { ThreadScreen } from './chat/thread-screen.tsx';
+import { EncryptionScreen } from './encryption/encryption-screen.tsx';
+import { SafetyNumberScreen } from './encryption/safety-number-screen.tsx';
 import { language } from './i18n/strings.ts';
+import { listenForInvitations } from './joining/incoming-links.ts';
+import { InvitationScreen } from './joining/invitation-screen.tsx';
 import { ListScreen } from './list/list-screen.tsx';
-import { NewMessageScreen } from './list/new-message-screen.tsx';
+import { AddMembersScreen } from './people/add-members-screen.tsx';
+import { BlockedScreen } from './people/blocked-screen.tsx';
+import { ChannelsScreen } from './people/channels-screen.tsx';
+import { InfoScreen } from './people/info-screen.tsx';
+import { NewGroupScreen } from './people/new-group-screen.tsx';
+import { NewMessageScreen } from './people/new-message-screen.tsx';
+import { PersonScreen } from './people/person-screen.tsx';
+import { ReportScreen } from './people/report-screen.tsx';
+import { openChat, type Routes } from './routes.ts';
+import { SearchScreen } from './search/search-screen.tsx';
+import { DeleteAccountScreen } from './settings/delete-account-screen.tsx';
+import { ProfileScreen } from './settings/profile-screen.tsx';
+import { SettingsScreen } from './settings/settings-screen.tsx';
 import { useColors } from './ui/theme.ts';
-
-type Routes = {
-  list: undefined;
-  chat: MessageTarget | { peer: string };
-  newMessage: undefined;
-  settings: undefined;
-};
 
 const Stack = createNativeStackNavigator<Routes>();
 
-export function Navigator({ onSignOut }: { onSignOut: () => void }) {
-  const { push, pushState } = useSession();
+export function Navigator() {
+  const { push } = useSession();
   const client = useClient();
   useEffect(() => saveNotificationLanguage(client, language), [client]);
   const navigation = useNavigationContainerRef<Routes>();
   const [isReady, setReady] = useState(false);
-  const pushStatus = useStore(pushState).status;
   const theme = {
     ...DefaultTheme,
     colors: { ...DefaultTheme.colors, background: useColors().surface },
   };
-  const goBack = (): void => navigation.goBack();
-  /** A chat is always directly above the list, so a covered chat cannot mark messages as read. */
-  const openChat = (params: Routes['chat']): void => {
-    const key = navigation.getRootState()?.routes[0]?.key;
-    navigation.reset({
-      index: 1,
-      routes: [
-        { name: 'list', ...(key && { key }) },
-        { name: 'chat', params },
-      ],
-    });
-  };
-  useEffect(() => (isReady ? push?.listen(openChat) : undefined), [push, isReady]);
+  useEffect(
+    () => (isReady ? push?.listen((target) => openChat(navigation, target)) : undefined),
+    [push, isReady],
+  );
+  useEffect(
+    () =>
+      isReady
+        ? listenForInvitations((link) => navigation.navigate('invitation', { link }))
+        : undefined,
+    [isReady],
+  );
   return (
     <NavigationContainer
       ref={navigation}
       theme={theme}
+      direction={I18nManager.isRTL ? 'rtl' : 'ltr'}
       documentTitle={{ enabled: false }}
       onReady={() => setReady(true)}
     >
       <Stack.Navigator screenOptions={{ headerShown: false }}>
-        <Stack.Screen name="list">
-          {() => (
-            <ListScreen
-              onOpen={(conversationId) => openChat({ conversationId })}
-              onNewMessage={() => navigation.navigate('newMessage')}
-              onSettings={() => navigation.navigate('settings')}
-            />
-          )}
-        </Stack.Screen>
-        <Stack.Screen name="chat">
-          {({ route }) => <ChatScreen target={route.params} onBack={goBack} />}
-        </Stack.Screen>
-        <Stack.Screen name="newMessage">
-          {() => <NewMessageScreen onChoose={(peer) => openChat({ peer })} onBack={goBack} />}
-        </Stack.Screen>
-        <Stack.Screen name="settings">
-          {() => <SettingsScreen pushStatus={pushStatus} onBack={goBack} onSignOut={onSignOut} />}
-        </Stack.Screen>
+        <Stack.Screen name="list" component={ListScreen} />
+        <Stack.Screen name="chat" component={ChatScreen} />
+        <Stack.Screen name="thread" component={ThreadScreen} />
+        <Stack.Screen name="search" component={SearchScreen} />
+        <Stack.Screen name="newMessage" component={NewMessageScreen} />
+        <Stack.Screen name="newGroup" component={NewGroupScreen} />
+        <Stack.Screen name="channels" component={ChannelsScreen} />
+        <Stack.Screen name="info" component={InfoScreen} />
+        <Stack.Screen name="addMembers" component={AddMembersScreen} />
+        <Stack.Screen name="person" component={PersonScreen} />
+        <Stack.Screen name="blocked" component={BlockedScreen} />
+        <Stack.Screen name="report" component={ReportScreen} />
+        <Stack.Screen name="invitation" component={InvitationScreen} />
+        <Stack.Screen name="settings" component={SettingsScreen} />
+        <Stack.Screen name="profile" component={ProfileScreen} />
+        <Stack.Screen name="deleteAccount" component={DeleteAccountScreen} />
+        <Stack.Screen name="encryption" component={EncryptionScreen} />
+        <Stack.Screen name="safetyNumber" component={SafetyNumberScreen} />
       </Stack.Navigator>
     </NavigationContainer>
   );

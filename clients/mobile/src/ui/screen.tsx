@@ -1,9 +1,15 @@
 /** The layout elements that all screens share. */
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { ActivityIndicator, KeyboardAvoidingView, Modal, StyleSheet, View } from 'react-native';
-import { SafeAreaView, useSafeAreaInsets } from 'react-native-safe-area-context';
-import { Button, IconButton, Label } from './controls.tsx';
+import {
+  ActivityIndicator,
+  KeyboardAvoidingView,
+  ScrollView,
+  StyleSheet,
+  View,
+} from 'react-native';
+import { SafeAreaView } from 'react-native-safe-area-context';
+import { IconButton, Label } from './controls.tsx';
 import { useColors } from './theme.ts';
 import { strings } from '../i18n/strings.ts';
 
@@ -96,33 +102,20 @@ export function Spinner() {
   );
 }
 
-export function Sheet({
-  title,
-  onClose,
-  children,
-}: {
-  title: string;
-  onClose: () => void;
-  children: ReactNode;
-}) {
-  const paddingBottom = useSafeAreaInsets().bottom + 8;
+/** The scrolling body of a form. */
+export function Form({ children }: { children: ReactNode }) {
   return (
-    <Modal aria-label={title} transparent animationType="fade" onRequestClose={onClose}>
-      <View style={styles.backdrop}>
-        <View
-          style={{ flex: 1 }}
-          onStartShouldSetResponder={() => true}
-          onResponderRelease={onClose}
-        />
-        <View style={[styles.sheet, { paddingBottom, backgroundColor: useColors().surface }]}>
-          <Label role="heading" aria-level={1} size="title">
-            {title}
-          </Label>
-          {children}
-          <Button label={strings.cancel} onPress={onClose} />
-        </View>
-      </View>
-    </Modal>
+    <ScrollView keyboardShouldPersistTaps="handled" contentContainerStyle={styles.form}>
+      {children}
+    </ScrollView>
+  );
+}
+
+export function ErrorText({ text }: { text: string | undefined }) {
+  return text === undefined ? null : (
+    <Label role="alert" accessibilityLiveRegion="polite" color="danger">
+      {text}
+    </Label>
   );
 }
 
@@ -136,14 +129,5 @@ const styles = StyleSheet.create({
   },
   banner: { padding: 8, textAlign: 'center' },
   empty: { flex: 1, alignItems: 'center', justifyContent: 'center', padding: 32, gap: 8 },
-  backdrop: { flex: 1, backgroundColor: '#00000080' },
-  sheet: {
-    alignSelf: 'center',
-    width: '100%',
-    maxWidth: 520,
-    padding: 20,
-    gap: 12,
-    borderTopLeftRadius: 24,
-    borderTopRightRadius: 24,
-  },
+  form: { padding: 20, gap: 16, width: '100%', maxWidth: 520, alignSelf: 'center' },
 });

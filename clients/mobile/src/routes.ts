@@ -1,0 +1,53 @@
+/** The signed-in screens and their parameters. */
+import type { MessageTarget } from '@parley/sdk/react-native';
+import { useNavigation } from '@react-navigation/native';
+import type {
+  NativeStackNavigationProp,
+  NativeStackScreenProps,
+} from '@react-navigation/native-stack';
+
+export type Routes = {
+  list: undefined;
+  chat: MessageTarget | { peer: string };
+  thread: { conversationId: string; root: number; sequence?: number };
+  search: { conversationId: string } | undefined;
+  newMessage: undefined;
+  newGroup: undefined;
+  channels: undefined;
+  /** A group or a channel. */
+  info: { conversationId: string };
+  addMembers: { conversationId: string };
+  /** A person, and the settings of the DM with them. */
+  person: { userId: string };
+  blocked: undefined;
+  report: { userId: string; message?: { conversationId: string; sequence: number } };
+  /** Without a link, the screen offers to scan or paste one. */
+  invitation: { link: string } | undefined;
+  settings: undefined;
+  profile: undefined;
+  deleteAccount: undefined;
+  encryption: undefined;
+  safetyNumber: { userId: string };
+};
+
+export type ScreenProps<Name extends keyof Routes> = NativeStackScreenProps<Routes, Name>;
+type Navigation = NativeStackNavigationProp<Routes>;
+
+export function useRoutes(): Navigation {
+  return useNavigation<Navigation>();
+}
+
+/** Opens a chat directly above the list, so that the back gesture returns there. */
+export function openChat(
+  navigation: Pick<Navigation, 'reset'> & { getState(): { routes: { key: string }[] } | undefined },
+  params: Routes['chat'],
+): void {
+  const key = navigation.getState()?.routes[0]?.key;
+  navigation.reset({
+    index: 1,
+    routes: [
+      { name: 'list', ...(key && { key }) },
+      { name: 'chat', params },
+    ],
+  });
+}

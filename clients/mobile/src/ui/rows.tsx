@@ -1,0 +1,88 @@
+/** The rows of lists, menus and settings. */
+import type { ReactNode } from 'react';
+import { Pressable, StyleSheet, Switch, View } from 'react-native';
+import { Label } from './controls.tsx';
+import { Icon, type IconName } from './icon.tsx';
+import { useColors } from './theme.ts';
+
+interface RowProps {
+  readonly title: string;
+  readonly detail?: string | undefined;
+  readonly icon?: IconName;
+  /** Replaces the icon, as an avatar does. */
+  readonly start?: ReactNode;
+  readonly end?: ReactNode;
+  readonly kind?: 'danger' | undefined;
+  /** Makes the row a checkbox. */
+  readonly isChecked?: boolean;
+  readonly onPress?: (() => void) | undefined;
+}
+
+export function Row({ title, detail, icon, start, end, kind, isChecked, onPress }: RowProps) {
+  const { field } = useColors();
+  const content = (
+    <>
+      {start ?? (icon && <Icon name={icon} color={kind ?? 'muted'} />)}
+      <View style={{ flex: 1 }}>
+        <Label color={kind ?? 'text'}>{title}</Label>
+        {detail ? (
+          <Label size="small" color="muted">
+            {detail}
+          </Label>
+        ) : null}
+      </View>
+      {isChecked && <Icon name="check" color="accent" />}
+      {end}
+    </>
+  );
+  if (onPress === undefined) return <View style={styles.row}>{content}</View>;
+  return (
+    <Pressable
+      role={isChecked === undefined ? 'button' : 'checkbox'}
+      aria-checked={isChecked}
+      onPress={onPress}
+      style={({ pressed }) => [styles.row, pressed && { backgroundColor: field }]}
+    >
+      {content}
+    </Pressable>
+  );
+}
+
+export function SwitchRow({
+  value,
+  onChange,
+  ...row
+}: Pick<RowProps, 'title' | 'detail' | 'icon'> & {
+  value: boolean;
+  onChange: (value: boolean) => void;
+}) {
+  const trackColor = { true: useColors().accent };
+  const end = <Switch aria-label={row.title} {...{ value, trackColor }} onValueChange={onChange} />;
+  return <Row {...row} end={end} />;
+}
+
+export function Section({ title, children }: { title?: string; children: ReactNode }) {
+  return (
+    <View style={[styles.section, { borderColor: useColors().border }]}>
+      {title !== undefined && (
+        <Label role="heading" aria-level={2} size="small" color="muted" style={styles.title}>
+          {title}
+        </Label>
+      )}
+      {children}
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  row: {
+    flexDirection: 'row',
+    alignItems: 'center',
+    gap: 14,
+    minHeight: 52,
+    paddingHorizontal: 20,
+    paddingVertical: 8,
+  },
+  section: { paddingVertical: 6, borderTopWidth: StyleSheet.hairlineWidth },
+  title: { paddingHorizontal: 20, paddingVertical: 8, fontWeight: '600' },
+});

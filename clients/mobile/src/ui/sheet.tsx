@@ -1,0 +1,87 @@
+/** Menus and confirmations that rise from the bottom of the screen. */
+import type { ReactNode } from 'react';
+import { KeyboardAvoidingView, Modal, ScrollView, StyleSheet, View } from 'react-native';
+import { useSafeAreaInsets } from 'react-native-safe-area-context';
+import { strings } from '../i18n/strings.ts';
+import { Button, Label } from './controls.tsx';
+import { useAction } from './errors.ts';
+import { ErrorText } from './screen.tsx';
+import { useColors } from './theme.ts';
+
+interface SheetProps {
+  readonly title: string;
+  /** The children are rows, which reach the sheet's edges. */
+  readonly isMenu?: boolean;
+  readonly onClose: () => void;
+  readonly children: ReactNode;
+}
+
+export function Sheet({ title, isMenu = false, onClose, children }: SheetProps) {
+  const { top, bottom } = useSafeAreaInsets();
+  return (
+    <Modal aria-label={title} transparent animationType="fade" onRequestClose={onClose}>
+      <KeyboardAvoidingView behavior="padding" style={styles.backdrop}>
+        <View
+          style={{ flex: 1, minHeight: top + 24 }}
+          onStartShouldSetResponder={() => true}
+          onResponderRelease={onClose}
+        />
+        <View
+          onAccessibilityEscape={onClose}
+          style={[
+            styles.sheet,
+            { paddingBottom: bottom + 8, backgroundColor: useColors().surface },
+          ]}
+        >
+          <Label role="heading" aria-level={1} size="title" style={styles.title}>
+            {title}
+          </Label>
+          <ScrollView
+            keyboardShouldPersistTaps="handled"
+            contentContainerStyle={!isMenu && styles.body}
+          >
+            {children}
+          </ScrollView>
+          <Button label={strings.cancel} onPress={onClose} />
+        </View>
+      </KeyboardAvoidingView>
+    </Modal>
+  );
+}
+
+interface ConfirmProps extends Pick<SheetProps, 'title' | 'onClose'> {
+  readonly text: string;
+  readonly label: string;
+  readonly kind?: 'primary' | 'danger';
+  /** The sheet closes when this succeeds, and otherwise shows the error. */
+  readonly onConfirm: () => unknown;
+}
+
+export function Confirm({ title, text, label, kind = 'danger', onConfirm, onClose }: ConfirmProps) {
+  const { run, isBusy, error } = useAction();
+  const confirm = async (): Promise<void> => {
+    await onConfirm();
+    onClose();
+  };
+  return (
+    <Sheet title={title} onClose={onClose}>
+      <Label color="muted">{text}</Label>
+      <ErrorText text={error} />
+      <Button label={label} kind={kind} isBusy={isBusy} onPress={() => run(confirm)} />
+    </Sheet>
+  );
+}
+
+const styles = StyleSheet.create({
+  backdrop: { flex: 1, backgroundColor: '#00000080' },
+  sheet: {
+    flexShrink: 1,
+    alignSelf: 'center',
+    width: '100%',
+    maxWidth: 520,
+    borderTopLeftRadius: 24,
+    borderTopRightRadius: 24,
+  },
+  title: { padding: 20, paddingBottom: 12 },
+  body: { paddingHorizontal: 20, paddingBottom: 8, gap: 12 },
+});
