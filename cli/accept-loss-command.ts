@@ -45,7 +45,7 @@ export function acceptLossCommand(): Command {
         printMessage(
           accepted
             ? `Accepted ${found}. Create a new backup now.`
-            : `Found ${found}. Recover what you can (docs/operate/data-loss.md), then add --yes to accept the rest.`,
+            : `Found ${found}. Recover what you can (docs/operate/recover-from-a-failure.md), then add --yes to accept the rest.`,
         );
       });
     }),

@@ -59,6 +59,10 @@ describe('documents', () => {
     assert.ok(existsSync(join(ROOT, 'docs/administer/import-and-export.md')));
   });
 
+  it('keep the moved page that the logs and alerts of 0.5.0 name', () => {
+    assert.ok(existsSync(join(ROOT, 'docs/operate/data-loss.md')));
+  });
+
   it('show only API fields in requests, responses and frames', () => {
     const routes = new RouteTable();
     const frames = { '>': getCodec(ClientFrameSchema), '<': getCodec(ServerFrameSchema) };

@@ -118,7 +118,7 @@ function checkDatabase(facts: Facts): CheckResult {
 function checkLosses({ losses: report }: Facts): CheckResult | undefined {
   if (report === undefined) return undefined;
   const { losses, splits, unchecked, repairing } = report;
-  const advice = 'follow docs/operate/data-loss.md, then run "parley accept-loss"';
+  const advice = 'follow docs/operate/recover-from-a-failure.md, then run "parley accept-loss"';
   const repair = {
     node: 0,
     what: 'revocations that the database lost are still being applied again',

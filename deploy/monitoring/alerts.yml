@@ -166,7 +166,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "Data was lost, or nodes use different copies of the database or file store"
-          what_to_do: "Run `parley doctor`, and follow docs/operate/data-loss.md."
+          what_to_do: "Run `parley doctor`, and follow docs/operate/recover-from-a-failure.md."
       - alert: ParleyDependencyLost
         expr: parley_dependency_up == 0
         for: 1m

@@ -239,7 +239,7 @@ export const CONFIG_TABLE = {
       '',
       HOST_LABEL,
       'name',
-      'Label for this node’s machine, such as its hostname. Set it if you run [several nodes per machine](../operate/nodes-per-machine.md), so that replicas are spread across machines. If empty, the node counts as a machine of its own. It does not affect networking.',
+      'Label for this node’s machine, such as its hostname. Set it if you run [several nodes per machine](../operate/cores.md#several-nodes-per-machine), so that replicas are spread across machines. If empty, the node counts as a machine of its own. It does not affect networking.',
     ),
     hint: 'up to 253 letters, digits, dots, hyphens and underscores',
   },

@@ -1,4 +1,4 @@
-/** Chooses the number of gateway threads (docs/operate/gateway-threads.md). */
+/** Chooses the number of gateway threads (docs/operate/cores.md). */
 import { GIB } from '../../core/units.ts';
 import type { MachineResources } from '../system/machine-resources.ts';
 import type { Config } from './config-table.ts';

@@ -30,6 +30,7 @@ import { RETRY, Machine, ChatPair, type Mount } from './machine.ts';
 
 const PRODUCTION = 'docs/install/production.md';
 const BACKUPS = 'docs/operate/backup-and-restore.md';
+const RECOVERY = 'docs/operate/recover-from-a-failure.md';
 const UPGRADES = 'docs/operate/upgrades.md';
 const PREINSTALLED = ['systemd-sysv', 'dbus', 'sudo', 'curl', 'ca-certificates', 'caddy', 'ffmpeg'];
 const SERVER = 'https://chat.example.org';
@@ -183,8 +184,9 @@ describe('the Debian package', () => {
       await machine.sh('useradd --system other; mv /mnt/backups/*.* .');
       await install();
       assert.notEqual(await machine.sh('id -u parley'), uid);
-      await follow(BACKUPS, 'sudo chown');
-      await follow(BACKUPS, 'systemctl enable');
+      await follow(RECOVERY, 'sudo chown');
+      await follow(RECOVERY, 'sudo parley restore');
+      await follow(RECOVERY, 'systemctl enable');
       await setUpTls();
       await assertChatWorks('after the restore');
       await waitForSuccess(() => machine.sh('sudo parley doctor'), RETRY);

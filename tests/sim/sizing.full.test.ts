@@ -6,15 +6,15 @@ import { WORKLOADS } from '../../bench/sizing-workloads.ts';
 import { readBundledCosts } from '../../cli/capacity/costs.ts';
 import { DEFAULT_CLUSTER } from '../../cli/capacity/plan.ts';
 import { computeTraffic } from '../../cli/capacity/traffic.ts';
-import { peakRatePerUser } from '../../cli/capacity/usage-profile.ts';
+import { DEFAULT_USAGE, peakRatePerUser } from '../../cli/capacity/usage-profile.ts';
 import { simulateScale } from './scale-world.ts';
-import { GUIDE_FILE, LOADS, renderGuide } from './sizing-guide.ts';
+import { GUIDE_FILE, renderGuide } from './sizing-guide.ts';
 import { toSimulatedCounts } from './sizing-table.ts';
 
 describe('the sizing model', () => {
   it('matches the guide (run `npm run sizing -- --keep-counts` if it does not)', () => {
     const guide = readFileSync(GUIDE_FILE, 'utf8');
-    const emptied = guide.replaceAll(/^\| Chat \| \d+ [|†].*\n/gm, '');
+    const emptied = guide.replaceAll(/^\| \d+ [|†].*\n/gm, '');
     assert.notEqual(emptied, guide);
     assert.equal(renderGuide(emptied, readBundledCosts()), guide);
   });
@@ -30,8 +30,11 @@ describe('the sizing model', () => {
   });
 
   it('has the same workloads as the k6 script', () => {
-    for (const name of ['chat', 'backend'] as const) {
-      const { habits } = LOADS[name];
+    const backend = { ...DEFAULT_USAGE, messagesEach: 100_000, groupShare: 0, marks: 0 };
+    for (const [name, habits] of [
+      ['chat', DEFAULT_USAGE],
+      ['backend', backend],
+    ] as const) {
       const { groupShare, groupMembers, marks } = habits;
       const usersPerRate = Number((habits.onlineShare / peakRatePerUser(habits)).toPrecision(6));
       const { reconnectsPerHour } = DEFAULT_CLUSTER;

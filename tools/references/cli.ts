@@ -10,7 +10,7 @@ and those in \`[square brackets]\` are optional. To learn how to run the command
 [setting](configuration.md) except secrets as a flag.
 
 The exit code is 0 on success, 1 if the command failed, 2 for a usage error, and 3 if \`parley status\` finds no running
-server or a [restore is partial](../operate/damaged-backups.md). \`parley start\` uses the server's own [exit codes](../operate/running.md#exit-codes).`;
+server or a [restore is partial](recovery.md#damaged-backups). \`parley start\` uses the server's own [exit codes](../operate/running.md#exit-codes).`;
 
 export function cliDocument(program: Command): string {
   const index = program.commands.map((command) => [

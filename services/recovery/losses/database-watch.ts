@@ -84,7 +84,7 @@ export class DatabaseWatch {
     const missingWrites = countMissing({ known: counters, found });
     if (missingWrites > 0) {
       if (!this.#isBehind && !isAdopted)
-        log.error('the database went back in time: follow docs/operate/data-loss.md', {
+        log.error('the database went back in time: follow docs/operate/recover-from-a-failure.md', {
           missingWrites,
         });
       this.#isBehind = true;

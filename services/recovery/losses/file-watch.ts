@@ -63,7 +63,9 @@ export class FileWatch {
     });
     const missing = await this.#listAbsent(await this.#listRequired(absent));
     if (missing.length > 0) {
-      log.error('the file store went back in time or lost files: follow docs/operate/data-loss.md');
+      log.error(
+        'the file store went back in time or lost files: follow docs/operate/recover-from-a-failure.md',
+      );
       await recordLoss(database(), loss);
     }
     const kept = files.filter((file) => !absent.includes(file)).slice(-KEPT_FILES);

@@ -168,7 +168,8 @@ export class LossWatch {
       splits.push({
         node,
         what: 'uses an older copy of the database, and cannot write to it',
-        advice: 'point PARLEY_POSTGRES_URL at the primary, and follow docs/operate/data-loss.md',
+        advice:
+          'point PARLEY_POSTGRES_URL at the primary, and follow docs/operate/recover-from-a-failure.md',
       });
     const unchecked = results.flatMap((one) =>
       one.status === 'rejected' ? [{ node, what: toErrorMessage(one.reason), advice: '' }] : [],

@@ -51,7 +51,7 @@ export class SplitWatch {
     this.#wasSplit = other !== undefined;
     if (other === undefined) return [];
     const what = `nodes ${Math.min(node, other)} and ${Math.max(node, other)} use different copies of the ${name}`;
-    const advice = `stop the nodes that use the wrong copy, correct their ${setting}, and follow docs/operate/data-loss.md`;
+    const advice = `stop the nodes that use the wrong copy, correct their ${setting}, and follow docs/operate/recover-from-a-failure.md`;
     if (!wasSplit) log.error(`${what}: ${advice}`);
     return [{ node: 0, what, advice }];
   }
