@@ -134,7 +134,7 @@ async function main(): Promise<void> {
     ['clients/sdk/src/markup/long-clusters.ts', generateCopy('core/long-clusters.ts')],
     ['clients/react/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
     ['clients/react/src/media/likely-encoding.ts', generateCopy('core/likely-encoding.ts')],
-    ['clients/react/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
+    ['clients/sdk/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
     ['clients/sdk/src/protocol/mention-entities.ts', generateCopy('core/mention-entities.ts')],
     ['clients/sdk/src/protocol/notification-rules.ts', generateCopy('core/notification-rules.ts')],
     ['clients/sdk/src/protocol/call-record.ts', generateCopy('core/call-record.ts')],

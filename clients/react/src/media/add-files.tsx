@@ -2,7 +2,7 @@
 import type { Info } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ClipboardEvent, useEffect } from 'react';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useToast } from '../ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from './files.tsx';

@@ -14,7 +14,7 @@ import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind, getPreviewKind } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
-import { clampRatio } from './image-size.ts';
+import { clampRatio } from '@parley/sdk/internal';
 import { ProgressRing } from './progress-ring.tsx';
 import { useFileSave } from './use-file-save.ts';
 import { FileProblem } from './file-problem.tsx';

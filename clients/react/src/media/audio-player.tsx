@@ -1,5 +1,6 @@
 /** A voice message or other audio file, with its waveform and playback progress. */
 import type { Attachment } from '@parley/sdk';
+import { sampleWaveform } from '@parley/sdk/internal';
 import { type ReactNode, type RefObject, useMemo, useRef, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -119,10 +120,8 @@ function SpeedButton({ player, tabIndex }: SpeedButtonProps): ReactNode {
 
 /** Each bar is a vertical line, centered vertically in the waveform. */
 function buildWaveformBars(waveform: string | undefined): readonly string[] {
-  const values = waveform === undefined ? '' : atob(waveform);
-  return Array.from({ length: BARS }, (_, i) => {
-    const value = values === '' ? 0 : values.charCodeAt(Math.floor((i * values.length) / BARS));
-    const size = 3 + (value / 255) * (HEIGHT - 3);
+  return sampleWaveform(waveform, BARS).map((level, i) => {
+    const size = 3 + level * (HEIGHT - 3);
     return `M${i * BAR_STEP + 1.5} ${((HEIGHT - size) / 2).toFixed(1)}v${size.toFixed(1)}`;
   });
 }

@@ -7,7 +7,7 @@ import {
   computeUploadSize,
   computeVisibleSize,
   type Size,
-} from './image-size.ts';
+} from '@parley/sdk/internal';
 
 export interface DownscaledImage extends Size, Pick<OutgoingFile, 'thumbnail'> {
   /** Undefined if redrawing the image would drop animation frames or make text illegible. */

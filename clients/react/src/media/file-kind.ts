@@ -2,15 +2,7 @@
 import { type Attachment, summarizeMessage, type TextMessage } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 
-export type FileKind = 'picture' | 'video' | 'voice' | 'file';
-
-const PICTURE = /^image\/(png|jpeg|gif|webp|avif|bmp)$/;
-
-export function getFileKind({ mimeType = '' }: Pick<Attachment, 'mimeType'>): FileKind {
-  if (PICTURE.test(mimeType)) return 'picture';
-  if (mimeType.startsWith('video/')) return 'video';
-  return mimeType.startsWith('audio/') ? 'voice' : 'file';
-}
+export { formatDuration, getFileKind } from '@parley/sdk/internal';
 
 /** Browsers report no MIME type, or a wrong one, for most source files. A name without an extension may also be text. */
 const TEXT_NAME =
@@ -37,9 +29,4 @@ export function describeFile(file: Attachment): string {
 /** Describes each of a message's files in a few words. Returns '' if there are none. */
 export function describeFiles(content: TextMessage | undefined): string {
   return (content?.attachments ?? []).map(describeFile).join(', ');
-}
-
-export function formatDuration(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }

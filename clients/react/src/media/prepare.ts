@@ -1,9 +1,8 @@
 /** Extracts the metadata that a message needs from a selected file: its display size, a tiny preview, a thumbnail and its duration. */
 import type { OutgoingFile } from '@parley/sdk';
+import { computePreviewSize, findImageLocation, findVideoLocation } from '@parley/sdk/internal';
 import { downscaler } from './downscaler.ts';
 import { getCameraKind, getFileKind } from './file-kind.ts';
-import { computePreviewSize } from './image-size.ts';
-import { findImageLocation, findVideoLocation } from './location-metadata.ts';
 
 /** If the player has not loaded a file's metadata within this time, assume that it cannot play the file. */
 const PLAYER_MS = 8_000;

@@ -1,5 +1,6 @@
 /** The voice message recorder, shown in place of the text field. */
 import type { OutgoingFile } from '@parley/sdk';
+import { computeWaveform } from '@parley/sdk/internal';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { useBack } from '../ui/use-back.ts';
@@ -13,7 +14,6 @@ interface VoiceProps {
 
 const TYPES = ['audio/mp4', 'audio/webm;codecs=opus', 'audio/ogg;codecs=opus'];
 const SAMPLE_MS = 100;
-const VALUES_MAX = 100;
 /** The level meter shows this many of the latest samples. */
 const METER_BARS = 120;
 
@@ -128,16 +128,4 @@ async function startRecording(): Promise<Recording> {
     void sound.close().catch(() => undefined);
   };
   return { recorder, levels, chunks, beganMs: performance.now(), end };
-}
-
-/** Returns at most 100 values, scaled so that the loudest is 255. */
-function computeWaveform(levels: readonly number[]): string {
-  const count = Math.min(VALUES_MAX, levels.length);
-  const loudest = Math.max(0.05, ...levels);
-  const values = Array.from({ length: count }, (_, i) => {
-    const from = Math.floor((i * levels.length) / count);
-    const until = Math.max(from + 1, Math.floor(((i + 1) * levels.length) / count));
-    return Math.round((Math.max(...levels.slice(from, until)) / loudest) * 255);
-  });
-  return btoa(String.fromCharCode(...values));
 }

@@ -1,6 +1,8 @@
 /** One user's attachments on disk: the files of unsent messages, and the cache of downloads. */
 import { platformHost } from '../host.ts';
 import type { FilePlace, OpenOptions } from '../media/download.ts';
+import type { StoredFile } from '../media/file-store.ts';
+import { findImageLocation, findVideoLocation } from '../media/location-metadata.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import type { MediaPort, MediaServer, OutgoingFile } from '../media/media-interface.ts';
 import type { PutPart } from '../media/put-part.ts';
@@ -8,9 +10,11 @@ import { loadThumbnail } from '../media/thumbnails.ts';
 import { Uploads } from '../media/uploads.ts';
 import type { Attachment } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
+import { callServer } from '../protocol/server-calls.ts';
 import type { CacheTable, StorePort, StorePut } from '../storage/store-port.ts';
 import { toDataUri } from './base64.ts';
 import { DiskShelf } from './disk-shelf.ts';
+import type { DraftRecord, DraftStorage } from './draft-files.ts';
 import { FileCache } from './file-cache.ts';
 import { FileDownloads } from './file-downloads.ts';
 import { createPath, DiskBlob, diskFullError, FileFolder } from './file-folder.ts';
@@ -23,6 +27,11 @@ export interface FileStorage {
   readonly expo: FileSystemModule;
   readonly cacheBytesMax: number;
 }
+
+/** The shelf's entry for the files of all drafts. No message has this key. */
+const DRAFTS_KEY = '/drafts';
+/** Exceeds the highest value of PARLEY_MEDIA_FILE_BYTES_MAX. */
+const IMPOSSIBLE_BYTES = 1e12;
 
 interface DiskFilesDependencies extends FileStorage {
   /** The name of the user's folders. */
@@ -44,7 +53,7 @@ export function expoFiles(
   return { expo, cacheBytesMax };
 }
 
-export class DiskFiles implements NativeFiles {
+export class DiskFiles implements NativeFiles, DraftStorage {
   readonly #waiting: FileFolder;
   readonly #cached: FileFolder;
   readonly #shelf: DiskShelf;
@@ -111,12 +120,50 @@ export class DiskFiles implements NativeFiles {
     return Object.assign(media, overrides);
   }
 
-  async attach({ uri, mimeType, thumbnail, ...details }: LocalFile): Promise<OutgoingFile> {
-    const blob = await this.#copy(uri, mimeType, details.name);
-    if (thumbnail === undefined) return { ...details, blob };
-    const { width, height } = thumbnail;
-    const small = await this.#copy(thumbnail.uri, 'image/jpeg', 'thumbnail');
-    return { ...details, blob, thumbnail: { blob: small, width, height } };
+  async attach(file: LocalFile): Promise<OutgoingFile> {
+    const { uri, mimeType, thumbnail, removesLocation, ...details } = file;
+    const copy = await this.#copy(uri, mimeType, details.name);
+    const blob = copy as unknown as Blob;
+    try {
+      if (removesLocation) await this.#removeLocation(copy);
+      if (thumbnail === undefined) return { ...details, blob };
+      const { width, height } = thumbnail;
+      const small = await this.#copy(thumbnail.uri, 'image/jpeg', 'thumbnail');
+      return { ...details, blob, thumbnail: { blob: small as unknown as Blob, width, height } };
+    } catch (error) {
+      this.#waiting.delete(copy.path);
+      throw error;
+    }
+  }
+
+  /** The server reveals its size limit only in a rejection, so this requests an upload that no server accepts. */
+  async check(mimeType: string, sizeBytes: number): Promise<void> {
+    const server = this.#requireServer();
+    if (!server.isReady()) return;
+    const request = { mimeType, sizeBytes: IMPOSSIBLE_BYTES };
+    await callServer(server, 'Media.Create', request).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      const { reason, metadata } = error;
+      const isTooLarge = reason === 'PAYLOAD_TOO_LARGE' && sizeBytes > Number(metadata['max']);
+      if (isTooLarge || reason === 'MEDIA_TYPE') throw error;
+    });
+  }
+
+  discard({ blob, thumbnail }: OutgoingFile): void {
+    for (const each of [blob, thumbnail?.blob])
+      if (each instanceof DiskBlob) this.#waiting.delete(each.path);
+  }
+
+  async locate(blob: Blob): Promise<string> {
+    return blob instanceof DiskBlob ? blob.folder.getUri(blob.path) : toDataUri(blob);
+  }
+
+  async loadDrafts(): Promise<readonly DraftRecord[]> {
+    return ((await this.#shelf.get(DRAFTS_KEY)) ?? []) as readonly (StoredFile & DraftRecord)[];
+  }
+
+  saveDrafts(records: readonly DraftRecord[]): Promise<void> {
+    return this.#shelf.replace(DRAFTS_KEY, records);
   }
 
   open(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<string> {
@@ -131,11 +178,7 @@ export class DiskFiles implements NativeFiles {
 
   async waiting(key: string): Promise<readonly string[]> {
     const files = (await this.#shelf.get(key)) ?? [];
-    return Promise.all(
-      files.map(async ({ blob }) =>
-        blob instanceof DiskBlob ? blob.folder.getUri(blob.path) : toDataUri(blob),
-      ),
-    );
+    return Promise.all(files.map(({ blob }) => this.locate(blob)));
   }
 
   /** Call this before each write to the message cache. */
@@ -172,11 +215,19 @@ export class DiskFiles implements NativeFiles {
     return this.#cached.getUri(cached.path);
   }
 
-  async #copy(uri: string, type: string, name: string | undefined): Promise<Blob> {
+  async #copy(uri: string, type: string, name: string | undefined): Promise<DiskBlob> {
     if (!this.#cache.makeSpace(this.#waiting.measure(uri))) throw diskFullError();
     const path = createPath(name, type);
     const size = await this.#waiting.copy(uri, path);
-    return new DiskBlob(this.#waiting, { path, type, size }) as unknown as Blob;
+    return new DiskBlob(this.#waiting, { path, type, size });
+  }
+
+  async #removeLocation({ path, type, size }: DiskBlob): Promise<void> {
+    if (!/^(image|video)\//.test(type)) return;
+    const find = type.startsWith('video/') ? findVideoLocation : findImageLocation;
+    const folder = this.#waiting;
+    const patches = await find({ size, read: (from, to) => folder.read(path, from, to - from) });
+    for (const { offset, bytes } of patches) await folder.overwrite(path, offset, bytes);
   }
 
   /** Spares the sender a download. The copy is queued before the shelf can delete the original. */

@@ -1,6 +1,7 @@
 /** Keeps the files of unsent messages on disk, and their keys and paths in SQLite. */
 import { fromBase64 } from '../media/bytes.ts';
 import type { FileShelf, StoredFile } from '../media/file-store.ts';
+import type { OutgoingFile } from '../media/media-interface.ts';
 import { ByteBlob } from './byte-blob.ts';
 import { createPath, DiskBlob, type FileFolder } from './file-folder.ts';
 import { decodeFiles, encodeFiles } from './file-records.ts';
@@ -32,9 +33,17 @@ export class DiskShelf implements FileShelf {
       const text = await this.#items.read(`waiting/${key}`);
       if (text === undefined) return;
       await this.#items.delete(`waiting/${key}`);
-      // The app may have passed one file to several messages.
-      const used = new Set(await this.#listAllPaths());
-      for (const path of listPaths(text)) if (!used.has(path)) this.#folder.delete(path);
+      await this.#deleteIfUnused(text);
+    });
+  }
+
+  /** Like `put`, and deletes the files that the entry no longer lists. */
+  replace(key: string, files: readonly OutgoingFile[]): Promise<void> {
+    if (files.length === 0) return this.remove(key);
+    return this.enqueue(async () => {
+      const text = await this.#items.read(`waiting/${key}`);
+      await this.#put(key, files);
+      if (text !== undefined) await this.#deleteIfUnused(text);
     });
   }
 
@@ -58,7 +67,7 @@ export class DiskShelf implements FileShelf {
     return result;
   }
 
-  async #put(key: string, files: readonly StoredFile[]): Promise<void> {
+  async #put(key: string, files: readonly OutgoingFile[]): Promise<void> {
     const text = await encodeFiles(files, async (blob): Promise<BlobRecord> => {
       const { type, size } = blob;
       if (blob instanceof DiskBlob && blob.folder === this.#folder)
@@ -90,6 +99,12 @@ export class DiskShelf implements FileShelf {
     }
     await this.#items.remove(key);
     return this.#get(key);
+  }
+
+  /** A file can belong to a draft and to several messages. */
+  async #deleteIfUnused(text: string): Promise<void> {
+    const used = new Set(await this.#listAllPaths());
+    for (const path of listPaths(text)) if (!used.has(path)) this.#folder.delete(path);
   }
 
   async #listAllPaths(): Promise<string[]> {

@@ -118,14 +118,18 @@ export class FileFolder {
       const file = this.#getFile(path);
       if (offset === 0) file.create({ overwrite: true });
       else if (file.size !== offset) throw new Error('the partial file was removed');
-      const handle = file.open('rw');
-      try {
-        handle.offset = offset;
-        await handle.writeBytes(bytes);
-      } finally {
-        handle.close();
-      }
+      await this.overwrite(path, offset, bytes);
     });
+  }
+
+  async overwrite(path: string, offset: number, bytes: Uint8Array): Promise<void> {
+    const handle = this.#getFile(path).open('rw');
+    try {
+      handle.offset = offset;
+      await handle.writeBytes(bytes);
+    } finally {
+      handle.close();
+    }
   }
 
   async read(path: string, offset: number, length: number): Promise<Uint8Array<ArrayBuffer>> {

@@ -1,10 +1,11 @@
 /** Converts files that are waiting to be uploaded to JSON. The caller supplies the fields that replace each blob. */
 import type { StoredFile } from '../media/file-store.ts';
+import type { OutgoingFile } from '../media/media-interface.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export async function encodeFiles(
-  files: readonly StoredFile[],
+  files: readonly OutgoingFile[],
   encode: (blob: Blob) => Promise<object>,
 ): Promise<string> {
   const toRecord = async ({ blob, key, thumbnail, ...rest }: Fields): Promise<object> => ({

@@ -12,7 +12,8 @@ import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { Cell, type Store } from '../store.ts';
 import { BackgroundSending } from './background-sending.ts';
 import type { FileStorage } from './disk-files.ts';
-import type { NativeFiles } from './files-interface.ts';
+import { SavedDraftFiles } from './draft-files.ts';
+import type { DraftFiles, NativeFiles } from './files-interface.ts';
 import { limitToForeground } from './foreground-transport.ts';
 import { createForeground, createHost } from './host.ts';
 import type { NativeModules } from './native-modules.ts';
@@ -55,6 +56,8 @@ export interface NativeSession {
   readonly media: MediaFiles | undefined;
   /** Undefined unless the `files` option is `expoFiles(FileSystem)`. */
   readonly files: NativeFiles | undefined;
+  /** Undefined if `files` is. */
+  readonly draftFiles: DraftFiles | undefined;
   /** Undefined without the `e2ee` option. */
   readonly e2ee: EndToEnd | undefined;
   /** Undefined without the `push` option. */
@@ -74,6 +77,7 @@ export class DeviceSession implements NativeSession {
   readonly foreground: Store<boolean>;
   readonly media: MediaFiles | undefined;
   readonly files: NativeFiles | undefined;
+  readonly draftFiles: SavedDraftFiles | undefined;
   readonly e2ee: EndToEnd | undefined;
   readonly push: PushPort | undefined;
   readonly pushState: Cell<PushRegistration> = new Cell({});
@@ -107,8 +111,10 @@ export class DeviceSession implements NativeSession {
     this.media =
       files?.createMedia(putWithType) ??
       (options.files ? mediaFiles({ shelf: storage.items, put: putWithType }) : undefined);
-    this.files =
+    const nativeFiles =
       files ?? (options.files === true ? undefined : this.media && createWebFiles(this.media));
+    this.files = nativeFiles;
+    this.draftFiles = nativeFiles && new SavedDraftFiles(nativeFiles);
     this.e2ee = options.e2ee?.create();
     this.client = createClient({
       ...server,
@@ -133,6 +139,7 @@ export class DeviceSession implements NativeSession {
 
   async start(): Promise<void> {
     this.#storage.onOutboxChange = () => this.#sending.update();
+    await this.draftFiles?.start(this.client);
     this.#sending.start();
     await this.client.start().catch((error: unknown) => {
       this.#sending.stop();
@@ -187,6 +194,7 @@ export class DeviceSession implements NativeSession {
   }
 
   #unsubscribe(): void {
+    this.draftFiles?.stop();
     this.#sending.stop();
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
   }

@@ -1,0 +1,132 @@
+/** The composer's menu of file sources, and the files that wait to be sent. */
+import { ATTACHMENTS_MAX, formatDuration, getFileKind, useAction } from '@parley/sdk/internal';
+import type { DraftFile } from '@parley/sdk/react-native';
+import { useState } from 'react';
+import { ActivityIndicator, Image, ScrollView, StyleSheet, View } from 'react-native';
+import { strings } from '../i18n/strings.ts';
+import { IconButton, Label } from '../ui/controls.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { Row } from '../ui/rows.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { useColors } from '../ui/theme.ts';
+import { getFileName } from './file-names.ts';
+import { formatSize, toFileProblem } from './file-problems.ts';
+import { capture, type PickedFile, pickDocuments, pickFromLibrary } from './pick-files.ts';
+import { ProblemText } from './problem-text.tsx';
+import type { StagedFiles } from './staged-files.ts';
+import { VoicePlayer } from './voice-player.tsx';
+
+export function AttachButton({ staged }: { staged: StagedFiles }) {
+  const [isOpen, setOpen] = useState(false);
+  const open = (): void => {
+    if (staged.count < ATTACHMENTS_MAX) setOpen(true);
+    else staged.setProblem({ text: strings.tooManyFiles(ATTACHMENTS_MAX) });
+  };
+  return (
+    <>
+      <IconButton icon="plus" label={strings.addFiles} onPress={open} />
+      {isOpen && <SourceMenu staged={staged} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function SourceMenu({ staged, onClose }: { staged: StagedFiles; onClose: () => void }) {
+  const { run, error } = useAction((thrown) => toFileProblem(thrown, strings.pickerFailed));
+  // The menu stays open meanwhile, because iOS cannot present a picker from a modal that is closing.
+  const pick = (open: () => Promise<PickedFile[]>) => () =>
+    run(() => staged.pick(open).then(onClose));
+  const library = pick(() =>
+    pickFromLibrary({
+      mediaTypes: ['images', 'videos'],
+      allowsMultipleSelection: true,
+      orderedSelection: true,
+      selectionLimit: ATTACHMENTS_MAX - staged.count,
+    }),
+  );
+  const camera = (mediaTypes: 'images' | 'videos') => pick(() => capture({ mediaTypes }));
+  return (
+    <Sheet title={strings.addFiles} isMenu onClose={onClose}>
+      <Row icon="photo" title={strings.photosAndVideos} onPress={library} />
+      <Row icon="camera" title={strings.takePhoto} onPress={camera('images')} />
+      <Row icon="video" title={strings.recordVideo} onPress={camera('videos')} />
+      <Row icon="file" title={strings.file} onPress={pick(pickDocuments)} />
+      <ProblemText problem={error} />
+    </Sheet>
+  );
+}
+
+export function StagedStrip({ staged }: { staged: StagedFiles }) {
+  const { accent } = useColors();
+  const { files, count, problem } = staged;
+  return (
+    <>
+      {problem && (
+        <View style={styles.line}>
+          <ProblemText problem={problem} />
+          <IconButton
+            icon="close"
+            label={strings.close}
+            onPress={() => staged.setProblem(undefined)}
+          />
+        </View>
+      )}
+      {count > 0 && (
+        <ScrollView
+          horizontal
+          aria-label={strings.filesToSend}
+          keyboardShouldPersistTaps="handled"
+          style={{ flexGrow: 0 }}
+          contentContainerStyle={styles.strip}
+        >
+          {files.map((file, index) => (
+            <StagedItem
+              key={`${index} ${file.uri}`}
+              {...file}
+              onRemove={() => staged.remove(file)}
+            />
+          ))}
+          {count > files.length && (
+            <ActivityIndicator aria-label={strings.loading} color={accent} style={styles.image} />
+          )}
+        </ScrollView>
+      )}
+    </>
+  );
+}
+
+function StagedItem({ file, uri, thumbnailUri, onRemove }: DraftFile & { onRemove: () => void }) {
+  const { field } = useColors();
+  const { blob, durationMs, waveform } = file;
+  const mimeType = blob.type;
+  const name = getFileName({ ...file, mimeType });
+  const image = thumbnailUri ?? (getFileKind({ mimeType }) === 'picture' ? uri : undefined);
+  return (
+    <View style={[styles.line, styles.item, { backgroundColor: field }]}>
+      {image !== undefined && <Image alt={name} source={{ uri: image }} style={styles.image} />}
+      {waveform !== undefined && (
+        <VoicePlayer file={{ ...file, mimeType }} load={async () => uri} />
+      )}
+      {image === undefined && waveform === undefined && (
+        <View style={[styles.line, { gap: 8, paddingStart: 12 }]}>
+          <Icon name="file" color="muted" />
+          <Label size="small" numberOfLines={3} style={{ maxWidth: 160 }}>
+            {`${name}\n${formatSize(blob.size)}`}
+          </Label>
+        </View>
+      )}
+      <View style={{ alignItems: 'center' }}>
+        <IconButton icon="close" label={strings.removeFile(name)} onPress={onRemove} />
+        {image !== undefined && durationMs !== undefined && (
+          <Label size="small">{formatDuration(durationMs)}</Label>
+        )}
+      </View>
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  line: { flexDirection: 'row', alignItems: 'center' },
+  strip: { gap: 8, paddingHorizontal: 12, paddingTop: 8 },
+  item: { minHeight: 72, borderRadius: 12, overflow: 'hidden' },
+  image: { width: 72, height: 72 },
+});

@@ -1,0 +1,170 @@
+/** A message's files. Each has its final size before it loads, so the list does not shift. */
+import type { Conversation, MessageRow } from '@parley/sdk';
+import { clampRatio, formatDuration, getFileKind } from '@parley/sdk/internal';
+import { useSendState } from '@parley/sdk/react';
+import { useState } from 'react';
+import { Image, Pressable, StyleSheet, View } from 'react-native';
+import { strings } from '../i18n/strings.ts';
+import { IconButton, Label } from '../ui/controls.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { ErrorText } from '../ui/screen.tsx';
+import { useColors } from '../ui/theme.ts';
+import { getFileName } from './file-names.ts';
+import { formatSize } from './file-problems.ts';
+import { Progress } from './progress.tsx';
+import { type FileRef, openFile, useDownload, useImage, useLoad } from './use-file.ts';
+import { Viewer } from './viewer.tsx';
+import { VoicePlayer } from './voice-player.tsx';
+
+interface AttachmentsProps {
+  readonly conversation: Pick<Conversation, 'id'>;
+  readonly row: MessageRow;
+  readonly onLongPress: () => void;
+}
+
+type ItemProps = FileRef & Pick<AttachmentsProps, 'onLongPress'>;
+
+export function listFiles(conversationId: string, row: MessageRow): FileRef[] {
+  const files = row.content?.attachments ?? [];
+  return files.map((file, index) => ({ conversationId, row, index, file }));
+}
+
+export function Attachments({ conversation, row, onLongPress }: AttachmentsProps) {
+  const [viewed, setViewed] = useState<number>();
+  const refs = listFiles(conversation.id, row);
+  if (refs.length === 0) return null;
+  const tiles = refs.filter(({ file }) => /picture|video/.test(getFileKind(file)));
+  return (
+    <View style={styles.files}>
+      <View style={styles.tiles}>
+        {tiles.map((ref, position) => (
+          <Tile
+            key={ref.index}
+            {...{ ...ref, onLongPress }}
+            isAlone={tiles.length === 1}
+            onPress={() => setViewed(position)}
+          />
+        ))}
+      </View>
+      {refs
+        .filter((ref) => !tiles.includes(ref))
+        .map((ref) => (
+          <OtherFile key={ref.index} {...{ ...ref, onLongPress }} />
+        ))}
+      {row.pending && <Upload row={row} />}
+      {viewed !== undefined && (
+        <Viewer files={tiles} first={viewed} onClose={() => setViewed(undefined)} />
+      )}
+    </View>
+  );
+}
+
+function Tile(props: ItemProps & { isAlone: boolean; onPress: () => void }) {
+  const { inset, surface } = useColors();
+  const { file, row, isAlone } = props;
+  const isVideo = getFileKind(file) === 'video';
+  const hasImage = !isVideo || (file.thumbnail !== undefined && row.sequence !== undefined);
+  const { uri, error } = useImage(props, 'thumbnail', hasImage);
+  const ratio = clampRatio({ width: file.width || 4, height: file.height || 3 });
+  const size = isAlone ? { flexGrow: 1, aspectRatio: Math.max(0.75, ratio) } : styles.small;
+  const duration = formatDuration(file.durationMs ?? 0);
+  return (
+    <Pressable
+      role="button"
+      aria-label={isVideo ? strings.playVideo(duration) : strings.viewPhoto}
+      onPress={props.onPress}
+      onLongPress={props.onLongPress}
+      style={[styles.tile, size, { backgroundColor: inset }]}
+    >
+      {file.preview !== undefined && uri === undefined && (
+        <Image
+          source={{ uri: `data:image/webp;base64,${file.preview}` }}
+          blurRadius={1}
+          style={StyleSheet.absoluteFill}
+        />
+      )}
+      {uri !== undefined && (
+        <Image
+          testID="thumbnail"
+          source={{ uri }}
+          resizeMethod="resize"
+          style={StyleSheet.absoluteFill}
+        />
+      )}
+      {(isVideo || uri === undefined) && (
+        <View style={[styles.badge, { backgroundColor: surface }]}>
+          <Icon name={isVideo ? 'play' : error ? 'download' : 'photo'} color="text" size={20} />
+          {isVideo && <Label size="small">{duration}</Label>}
+        </View>
+      )}
+    </Pressable>
+  );
+}
+
+function OtherFile(props: ItemProps) {
+  const load = useLoad(props);
+  const { file } = props;
+  if (getFileKind(file) !== 'voice') return <Document {...props} />;
+  return (
+    <>
+      {/* Only a recording has a waveform. */}
+      {!file.waveform && <Document {...props} />}
+      <VoicePlayer file={file} load={load} onLongPress={props.onLongPress} />
+    </>
+  );
+}
+
+function Document(props: ItemProps) {
+  const { file } = props;
+  const { inset } = useColors();
+  const { done, error, start, cancel } = useDownload(useLoad(props));
+  const name = getFileName(file);
+  const size = formatSize(file.sizeBytes ?? 0);
+  return (
+    <>
+      <Pressable
+        role="button"
+        aria-label={done === undefined ? `${name}, ${size}` : strings.cancelDownload}
+        onPress={done === undefined ? () => start((uri) => openFile(uri, file)) : cancel}
+        onLongPress={props.onLongPress}
+        style={[styles.line, styles.document, { backgroundColor: inset }]}
+      >
+        <Icon name={done === undefined ? 'file' : 'close'} color="accent" size={28} />
+        <View style={{ flex: 1 }}>
+          <Label numberOfLines={1} ellipsizeMode="middle">
+            {name}
+          </Label>
+          <Label size="small" color="muted">
+            {size}
+          </Label>
+          {done !== undefined && <Progress label={strings.downloading} done={done} />}
+        </View>
+      </Pressable>
+      <ErrorText text={error} />
+    </>
+  );
+}
+
+function Upload({ row }: { row: MessageRow }) {
+  const state = useSendState(row);
+  if (state?.is !== 'SENDING' || state.step !== 'uploading') return null;
+  const cancel = (): void => void row.pending?.cancel();
+  return (
+    <View style={styles.line}>
+      <View style={{ flex: 1 }}>
+        <Progress label={strings.uploading} done={state.done ?? 0} />
+      </View>
+      <IconButton icon="close" label={strings.cancelUpload} onPress={cancel} />
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  files: { width: 248, maxWidth: '100%', gap: 4, marginBottom: 4 },
+  tiles: { flexDirection: 'row', flexWrap: 'wrap', gap: 4 },
+  tile: { borderRadius: 12, overflow: 'hidden', alignItems: 'center', justifyContent: 'center' },
+  small: { flexGrow: 1, flexBasis: '40%', height: 122 },
+  badge: { flexDirection: 'row', alignItems: 'center', gap: 4, padding: 10, borderRadius: 22 },
+  line: { flexDirection: 'row', alignItems: 'center' },
+  document: { gap: 10, padding: 10, borderRadius: 12 },
+});

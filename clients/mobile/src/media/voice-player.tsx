@@ -1,0 +1,154 @@
+/** Plays a voice message or other audio file. A native player exists only while this one has the sound. */
+import type { Attachment } from '@parley/sdk';
+import { formatDuration, sampleWaveform } from '@parley/sdk/internal';
+import { useIsFocused } from '@react-navigation/native';
+import { type AudioPlayer, type AudioStatus, createAudioPlayer } from 'expo-audio';
+import { useEffect, useRef, useState } from 'react';
+import { Pressable, StyleSheet, View } from 'react-native';
+import { strings } from '../i18n/strings.ts';
+import { Button, IconButton, Label } from '../ui/controls.tsx';
+import { ErrorText } from '../ui/screen.tsx';
+import { useColors } from '../ui/theme.ts';
+import { Progress } from './progress.tsx';
+import { claimSound, setAudioMode } from './sound.ts';
+import { type Load, shareFile, useDownload } from './use-file.ts';
+
+interface VoicePlayerProps {
+  readonly file: Pick<Attachment, 'mimeType' | 'durationMs' | 'waveform'>;
+  readonly load: Load;
+  readonly onLongPress?: () => void;
+}
+
+const BARS = 32;
+const SKIP_SECONDS = 5;
+const ADJUSTMENTS = [{ name: 'increment' }, { name: 'decrement' }];
+
+export function VoicePlayer({ file, load, onLongPress }: VoicePlayerProps) {
+  const { done, error, start, cancel } = useDownload(load);
+  const { status, play, stop, player } = usePlayer();
+  const [speed, setSpeed] = useState(1);
+  const width = useRef(1);
+  const seconds = (file.durationMs ?? 0) / 1000 || status?.duration || 0;
+  const now = status?.currentTime ?? 0;
+  const toggle = (): void => {
+    if (done !== undefined) cancel();
+    else if (status?.playing) player.current?.pause();
+    else if (player.current) player.current.play();
+    else start((uri) => play(uri, speed));
+  };
+  const seek = (to: number): void =>
+    void player.current?.seekTo(Math.max(0, to)).catch(() => undefined);
+  const cycleSpeed = (): void => {
+    const next = speed === 2 ? 1 : speed + 0.5;
+    setSpeed(next);
+    player.current?.setPlaybackRate(next);
+  };
+  const isFocused = useIsFocused();
+  useEffect(
+    () => () => {
+      cancel();
+      stop();
+    },
+    [isFocused],
+  );
+  const state = done !== undefined ? 'close' : status?.playing ? 'pause' : 'play';
+  const labels = { close: strings.cancelDownload, pause: strings.pause, play: strings.playVoice };
+  const time = formatDuration((now || seconds) * 1000);
+  return (
+    <View style={{ width: 248, maxWidth: '100%' }}>
+      <View style={styles.line}>
+        <IconButton icon={state} label={labels[state]} onPress={toggle} />
+        <Pressable
+          role="slider"
+          aria-label={strings.playbackPosition}
+          aria-valuetext={time}
+          accessibilityActions={ADJUSTMENTS}
+          onAccessibilityAction={({ nativeEvent: { actionName } }) =>
+            seek(now + (actionName === 'increment' ? SKIP_SECONDS : -SKIP_SECONDS))
+          }
+          onLayout={({ nativeEvent }) => void (width.current = nativeEvent.layout.width)}
+          onPress={({ nativeEvent }) => seek((seconds * nativeEvent.locationX) / width.current)}
+          onLongPress={onLongPress}
+          style={{ flex: 1 }}
+        >
+          <Waveform levels={sampleWaveform(file.waveform, BARS)} heard={now / (seconds || 1)} />
+        </Pressable>
+        <Pressable
+          role="button"
+          aria-label={`${strings.playbackSpeed} ${speed}×`}
+          onPress={cycleSpeed}
+          style={styles.speed}
+        >
+          <Label size="small">{time}</Label>
+          <Label size="small" color="muted">{`${speed}×`}</Label>
+        </Pressable>
+      </View>
+      {done !== undefined && <Progress label={strings.downloading} done={done} />}
+      <ErrorText text={error ?? (status?.error ? strings.formatUnsupported : undefined)} />
+      {status?.error ? (
+        <Button label={strings.shareFile} onPress={() => start((uri) => shareFile(uri, file))} />
+      ) : null}
+    </View>
+  );
+}
+
+/** Time runs from left to right in every language. */
+export function Waveform({ levels, heard }: { levels: readonly number[]; heard: number }) {
+  const { accent, muted } = useColors();
+  return (
+    <View style={styles.waveform}>
+      {levels.map((level, index) => {
+        const backgroundColor = index < heard * levels.length ? accent : muted;
+        return (
+          <View key={index} style={[styles.bar, { height: 3 + level * 25, backgroundColor }]} />
+        );
+      })}
+    </View>
+  );
+}
+
+function usePlayer() {
+  const [status, setStatus] = useState<AudioStatus>();
+  const player = useRef<AudioPlayer>(undefined);
+  const cleanUp = useRef<() => void>(undefined);
+  const stop = (): void => {
+    cleanUp.current?.();
+    cleanUp.current = player.current = undefined;
+    setStatus(undefined);
+  };
+  const play = async (uri: string, speed: number): Promise<void> => {
+    const release = claimSound(stop);
+    cleanUp.current = release;
+    await setAudioMode(false);
+    if (cleanUp.current !== release) return;
+    const created = (player.current = createAudioPlayer(uri, { updateInterval: 200 }));
+    const subscription = created.addListener('playbackStatusUpdate', (next) => {
+      if (next.didJustFinish || next.error) stop();
+      if (!next.didJustFinish) setStatus(next);
+    });
+    cleanUp.current = () => {
+      release();
+      subscription.remove();
+      created.pause();
+      created.remove();
+      created.release();
+    };
+    created.setPlaybackRate(speed);
+    created.play();
+  };
+  return { status, play, stop, player };
+}
+
+const styles = StyleSheet.create({
+  line: { flexDirection: 'row', alignItems: 'center', gap: 4 },
+  waveform: {
+    height: 44,
+    direction: 'ltr',
+    flexDirection: 'row',
+    alignItems: 'center',
+    justifyContent: 'space-between',
+    pointerEvents: 'none',
+  },
+  bar: { width: 2.5, borderRadius: 2 },
+  speed: { minWidth: 44, minHeight: 44, alignItems: 'center', justifyContent: 'center' },
+});
