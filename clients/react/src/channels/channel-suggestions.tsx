@@ -13,9 +13,8 @@ import {
 import { FlagAvatar } from '../art/flag.tsx';
 import { insertText } from '../composer/mentions.ts';
 import { strings } from '../i18n/strings.ts';
-import { getKnownChannels } from './channel-links.ts';
+import { completesName, getKnownChannels } from '@parley/sdk/internal';
 import { useLiveRequest } from './live-request.tsx';
-import { completesName } from '../text/typed-name.ts';
 import { isImeKey } from '../ui/ime.ts';
 
 export interface ChannelSuggestionsProps {

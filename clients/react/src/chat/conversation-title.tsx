@@ -12,12 +12,8 @@ import { formatTimer } from '../text/message-timer.ts';
 import { getFirstName } from '../text/names.ts';
 import { useLayout } from '../ui/layout.ts';
 import { Topic } from './topic.tsx';
-import {
-  formatPresence,
-  getAvailability,
-  PRESENCE_MEMBERS_MAX,
-  useUserPresence,
-} from './use-presence.ts';
+import { getAvailability, PRESENCE_MEMBERS_MAX, useUserPresence } from '@parley/sdk/internal';
+import { formatPresence } from './use-presence.ts';
 import { useTimes } from './use-times.tsx';
 import { getPartner, useName, useTitle } from './use-title.ts';
 

@@ -10,7 +10,7 @@ import {
   useSyncExternalStore,
 } from 'react';
 import { getHandle, getDisplayName, findNamesakes } from '../text/names.ts';
-import { getNamedUsers } from '../timeline/service-text.ts';
+import { getNamedUsers } from '@parley/sdk/internal';
 
 const DuplicateNamesContext = createContext<ReadonlySet<string>>(new Set());
 

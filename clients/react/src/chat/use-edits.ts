@@ -1,7 +1,6 @@
 import type { Conversation, MessageRow, Timeline } from '@parley/sdk';
 import { useCallback } from 'react';
-import { toMarkup } from '@parley/sdk/markup';
-import { isEditable } from '../timeline/failure.ts';
+import { cancelEdit, isEditable, startEdit } from '@parley/sdk/internal';
 
 interface EditActions {
   readonly start: (key: string) => void;
@@ -21,10 +20,7 @@ export function useEdits(
   const begin = useCallback(
     (row: MessageRow | undefined) => {
       if (row === undefined || !isEditable(row) || !(canEdit || row.pending)) return;
-      const draft = conversation.draft.get();
-      const aside = draft.editOf === undefined ? draft.text : (draft.aside ?? '');
-      const text = toMarkup(row.content?.text ?? { body: '' });
-      conversation.draft.set({ text, editOf: row.key, aside });
+      startEdit(conversation, row);
     },
     [conversation, canEdit],
   );
@@ -36,9 +32,7 @@ export function useEdits(
     () => begin(getMessageRows(timeline).findLast((row) => isEditable(row))),
     [begin, timeline],
   );
-  const cancel = useCallback(() => {
-    conversation.draft.set({ text: conversation.draft.get().aside ?? '' });
-  }, [conversation]);
+  const cancel = useCallback(() => cancelEdit(conversation), [conversation]);
   return { start, startLast, cancel };
 }
 

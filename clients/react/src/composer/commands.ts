@@ -14,8 +14,7 @@ import {
   type CommandSuggestion,
   completeCommand,
 } from './command-text.ts';
-import { getKnownMembers } from './known-members.ts';
-import { useSuggestions } from './use-suggestions.ts';
+import { getKnownMembers, useSuggestions } from '@parley/sdk/internal';
 
 const DM = { type: 'direct' };
 

@@ -4,7 +4,7 @@ import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
+import { getAvailability, useUserPresence } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { formatDueTime } from '../schedule/schedule-text.ts';
 import { ScheduledItems } from '../schedule/scheduled-list.tsx';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { createMemberResolver } from './mentions.ts';
+import { createMemberResolver } from '@parley/sdk/internal';
 import {
   findLinks,
   type MentionResolver,

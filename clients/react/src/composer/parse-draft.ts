@@ -1,37 +1,13 @@
-/** Converts typed markup to the text of a message. The outbox resolves the names that this device cannot. */
 import type { Client, Conversation, Text } from '@parley/sdk';
-import { getKnownChannels, linkChannels } from '../channels/channel-links.ts';
+import { parseDraft as parseWithEmoji } from '@parley/sdk/internal';
 import { findLoadedEmoji } from '../emoji/lazy-emoji.tsx';
-import { parseMarkup } from '@parley/sdk/markup';
-import { getKnownMembers } from './known-members.ts';
-import { createMentionResolver } from './mentions.ts';
-import { createUserGroupResolver, getUserGroups } from './user-groups.ts';
 
+/** Converts typed markup, including emoji names, to the text of a message. */
 export function parseDraft(
   markup: string,
   client: Client,
   conversation: Conversation,
   previous?: Text,
 ): Text {
-  const { kind, encrypted, memberCount } = conversation.info.get();
-  const isGroup = kind === 'group';
-  const lookup = isGroup && !encrypted ? { type: 'member_lookup', length: 1 } : undefined;
-  const findGroup = createUserGroupResolver(isGroup ? getUserGroups(client) : [], previous);
-  const findUser = createMentionResolver(client, conversation);
-  const { body, entities } = linkChannels(
-    parseMarkup(
-      markup,
-      (name) => (name === '' ? lookup : (findGroup(name) ?? findUser(name))),
-      findLoadedEmoji,
-    ),
-    getKnownChannels(client),
-    previous,
-  );
-  const guesses = entities.filter(({ type }) => type === 'mention');
-  // An unknown member can have the same name, or a longer one.
-  const checks =
-    lookup && guesses.length > 0 && getKnownMembers(client, conversation).length !== memberCount
-      ? guesses.map(({ offset = 0 }) => ({ ...lookup, offset }))
-      : [];
-  return entities.length === 0 ? { body } : { body, entities: [...entities, ...checks] };
+  return parseWithEmoji(markup, client, conversation, previous, findLoadedEmoji);
 }

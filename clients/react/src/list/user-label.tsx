@@ -3,7 +3,8 @@ import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';
 import { StatusEmoji } from '../people/status-emoji.tsx';
-import { getHandle, getDisplayName, hasGeneratedUsername } from '../text/names.ts';
+import { hasGeneratedUsername } from '@parley/sdk/internal';
+import { getDisplayName, getHandle } from '../text/names.ts';
 
 export function UserLabel({ user }: { user: User }): ReactNode {
   const handle = hasGeneratedUsername(user) ? '' : getHandle(user);

@@ -14,7 +14,7 @@ import {
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useMemo, useRef, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
-import { useKnownMembers } from '../composer/known-members.ts';
+import { useKnownMembers } from '@parley/sdk/internal';
 import { parseDraft } from '../composer/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
 import { toMarkup } from '@parley/sdk/markup';

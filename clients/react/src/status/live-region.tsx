@@ -1,10 +1,10 @@
 /** Announces new messages to screen readers. */
+import { Announcer, ANSWERS_MAX } from '@parley/sdk/internal';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
-import { Announcer, ANSWERS_MAX } from './announcer.ts';
 
 interface LiveRegionProps {
   readonly conversationId: string | undefined;
@@ -16,8 +16,9 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
   const client = useClient();
   const [announcement, setAnnouncement] = useState({ text: '', count: 0 });
   useEffect(() => {
-    const announcer = new Announcer((text) =>
-      setAnnouncement(({ count }) => ({ text, count: count + 1 })),
+    const announcer = new Announcer(
+      (text) => setAnnouncement(({ count }) => ({ text, count: count + 1 })),
+      (count, last) => strings.arrived(count, last),
     );
     // A preview ends before the event for its message, so the latest keys are kept.
     let answerKeys: string[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
-import { Announcer } from './announcer.ts';
+import { Announcer } from '@parley/sdk/internal';
 import {
   type NetworkState,
   type StatusInputs,
@@ -9,7 +9,7 @@ import {
   statusText,
 } from './status.ts';
 import { ENGLISH } from '../i18n/english.ts';
-import { setLanguage } from '../i18n/strings.ts';
+import { setLanguage, strings } from '../i18n/strings.ts';
 
 const LIVE = {
   phase: 'live' as const,
@@ -87,7 +87,7 @@ describe('status', () => {
 describe('announcements', () => {
   it('announce the first message immediately and batch the following ones', () => {
     const texts: string[] = [];
-    const announcer = new Announcer((text) => texts.push(text));
+    const announcer = new Announcer((text) => texts.push(text), strings.arrived);
     for (const text of ['a', 'b', 'c']) announcer.enqueue(text);
     announcer.stop();
     assert.deepEqual(texts, ['a']);

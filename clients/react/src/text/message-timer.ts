@@ -1,14 +1,10 @@
 /** Formats a disappearing message timer in the largest unit that divides it. */
+import { splitTimer } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 
-const UNITS = { week: 604_800_000, day: 86_400_000, hour: 3_600_000, minute: 60_000 };
-
 export function formatTimer(durationMs: number): string {
-  const [unit, unitMs] = Object.entries(UNITS).find(([, ms]) => durationMs % ms === 0) ?? [
-    'second',
-    1000,
-  ];
-  return (durationMs / unitMs).toLocaleString(strings.timerLocale, {
+  const [count, unit] = splitTimer(durationMs);
+  return count.toLocaleString(strings.timerLocale, {
     style: 'unit',
     unit,
     unitDisplay: 'long',

@@ -17,11 +17,6 @@ export function getHandle(user: User | undefined): string {
   return user.username === getDisplayName(user) ? '' : isolate(`@${user.username}`, getLanguage());
 }
 
-/** An application's users have usernames that are derived from their IDs, which nobody types. */
-export function hasGeneratedUsername({ userId, username }: User): boolean {
-  return username === userId.replace('usr_', 'user.');
-}
-
 export interface NameEntry {
   readonly id: string;
   readonly name: string;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { MessageRef, MessageRow, Reason, SendState } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
-import { getFailure, isEditable } from './failure.ts';
+import { isEditable } from '@parley/sdk/internal';
+import { getFailure } from './failure.ts';
 import { ENGLISH } from '../i18n/english.ts';
 import { setLanguage } from '../i18n/strings.ts';
 

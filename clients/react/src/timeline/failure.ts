@@ -17,22 +17,6 @@ export function getFailure(row: MessageRow): Failure | undefined {
   return toFailure(row.pending, true) ?? toFailure(row.change, false);
 }
 
-/** Errors caused by the text itself. The message might be accepted if the text is changed. */
-const TEXT_REFUSED: ReadonlySet<string> = new Set([
-  'BAD_TEXT',
-  'PAYLOAD_TOO_LARGE',
-  'MESSAGE_REFUSED',
-]);
-
-/** Whether the message can be edited. It must either exist on the server or have been rejected because of its text. */
-export function isEditable(row: MessageRow): boolean {
-  if (!row.mine || row.deleted || row.content?.text === undefined || row.content.poll) return false;
-  if (row.content.custom?.schema === 'parley.call/1') return false;
-  const state = (row.pending ?? row.change)?.state.get();
-  const reason = state?.is === 'FAILED' ? state.reason : '';
-  return row.pending === undefined ? reason !== 'EDIT_WINDOW_PASSED' : TEXT_REFUSED.has(reason);
-}
-
 function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | undefined {
   const state = ref?.state.get();
   if (ref === undefined || state?.is !== 'FAILED') return undefined;

@@ -1,7 +1,6 @@
 /** A preview is rendered as a message row with its message's key, so the message takes over the same DOM node. */
-import type { MessagePreview, MessageRow, Row } from '@parley/sdk';
+import type { MessageRow } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { formatPreview } from '@parley/sdk/streaming';
 import { type MouseEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { describeError } from '../text/reason-text.ts';
@@ -9,41 +8,7 @@ import { useToast } from '../ui/toasts.tsx';
 import { useAction } from '../ui/use-action.ts';
 import './preview-rows.css';
 
-const cache = new WeakMap<MessagePreview, MessageRow>();
-
-/** Skips a preview whose key already has a row. */
-export function appendPreviews(
-  rows: readonly Row[],
-  previews: readonly MessagePreview[],
-  me: string,
-): Row[] {
-  const all = [...rows];
-  for (const preview of previews) {
-    if (all.some(({ key }) => key === preview.key)) continue;
-    const row = cache.get(preview) ?? buildRow(preview, me);
-    cache.set(preview, row);
-    all.push(row);
-  }
-  return all;
-}
-
-function buildRow(
-  { markdown, quote, ...preview }: MessagePreview,
-  me: string,
-): MessageRow & { isPreview: true } {
-  return {
-    ...preview,
-    ...(quote && { quote }),
-    is: 'message',
-    isPreview: true,
-    timeMs: Date.now(),
-    mine: preview.sender === me,
-    content: { text: formatPreview(markdown) },
-    deleted: false,
-    edited: false,
-    reactions: [],
-  };
-}
+export { appendPreviews } from '@parley/sdk/internal';
 
 interface StopButtonProps {
   readonly row: MessageRow;

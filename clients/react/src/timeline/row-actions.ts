@@ -1,12 +1,11 @@
 /** The actions available for a message, in menu order. */
 import type { Conversation, MessageRow, User } from '@parley/sdk';
+import { getDeleteScopes, type HasFeature, hasRight, isEditable } from '@parley/sdk/internal';
 import type { IconName } from '../ui/icons.tsx';
-import type { HasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { getThreadOpener } from '../threads/thread-navigation.ts';
-import { getFailure, isEditable } from './failure.ts';
+import { getFailure } from './failure.ts';
 import { getRowText } from './row-text.ts';
-import { hasRight } from '../info/roles.ts';
 import type { Host } from '../ui/host.ts';
 
 export interface Action {
@@ -156,32 +155,8 @@ function getUnsettledActions(row: MessageRow): Action[] {
   return [{ does: 'retry', label, icon: 'send', run: () => ref.retry() }, cancel];
 }
 
-/** `me` hides the message for this user only. */
-export function getDeleteScopes(
-  row: MessageRow,
-  { conversation, offers }: Pick<ActionContext, 'conversation' | 'offers'>,
-): readonly ('me' | 'all')[] {
-  if (row.sequence === undefined) return [];
-  return [
-    ...(offers('hide') ? (['me'] as const) : []),
-    ...(offers('delete', conversation.info.get()) && canDelete(row, conversation)
-      ? (['all'] as const)
-      : []),
-  ];
-}
-
-/** Users can delete their own messages. Group owners and admins can delete anyone's. */
-function canDelete(row: MessageRow, conversation: Conversation): boolean {
-  return row.mine || (conversation.info.get().kind === 'group' && isAdmin(conversation));
-}
-
 function canPin(row: MessageRow, { conversation, me }: ActionContext): boolean {
   if (row.sequence === undefined) return false;
   const info = conversation.info.get();
   return info.kind === 'direct' || info.groupDm === true || hasRight(info, me, 'membersCanPin');
-}
-
-function isAdmin({ info }: Conversation): boolean {
-  const { role } = info.get();
-  return role === 'owner' || role === 'admin';
 }

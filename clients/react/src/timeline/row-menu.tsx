@@ -25,7 +25,7 @@ import {
 } from '../chat/lazy-screens.tsx';
 import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { getDeleteScopes, useHasFeature } from '@parley/sdk/internal';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
 import { useCopy } from '../ui/toasts.tsx';
@@ -35,7 +35,7 @@ import { RemindItem } from '../schedule/remind-item.tsx';
 import { getFailure } from './failure.ts';
 import { hasReacted, QuickReactions } from './reactions.tsx';
 import { ReceiptSummary } from './receipt-summary.tsx';
-import { type Action, getActions, getDeleteScopes } from './row-actions.ts';
+import { type Action, getActions } from './row-actions.ts';
 import { useMe } from '@parley/sdk/react';
 import { useHost } from '../ui/host.ts';
 import { RowShortcuts } from './row-shortcuts.tsx';

@@ -9,7 +9,8 @@ import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
-import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './service-text.ts';
+import { getNamedUsers, SERVICE_NAMES_MAX } from '@parley/sdk/internal';
+import { formatServiceRow } from './service-text.ts';
 
 interface ServiceProps extends FeedItemProps {
   readonly row: ServiceRow;
@@ -40,7 +41,7 @@ export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps):
     >
       {isSecurity && <Icon name="lock" size={14} />}
       {custom === undefined ? <span>{text}</span> : custom}
-      {added.length > NAMED_MAX && (
+      {added.length > SERVICE_NAMES_MAX && (
         <ReaderNames
           summary={strings.showAllReaders}
           userIds={added}

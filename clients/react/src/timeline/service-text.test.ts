@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ServiceRow } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
-import { formatServiceRow, getNamedUsers } from './service-text.ts';
+import { getNamedUsers } from '@parley/sdk/internal';
+import { formatServiceRow } from './service-text.ts';
 import { ENGLISH } from '../i18n/english.ts';
 import { setLanguage } from '../i18n/strings.ts';
 

@@ -7,7 +7,7 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
-import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
+import { useRestrictions } from '@parley/sdk/internal';
 import { RequestStatus, useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import '../pages/pages.css';
 

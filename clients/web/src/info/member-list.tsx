@@ -6,10 +6,14 @@ import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import {
+  canAddMembers,
+  getActingRole,
   getAvailability,
   PRESENCE_MEMBERS_MAX,
   useUserPresence,
-} from '@parley/react/internal/chat/use-presence.ts';
+  type ListedMember,
+  useMemberSearch,
+} from '@parley/sdk/internal';
 import { ReaderNames } from '@parley/react/internal/encryption/reader-names.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
@@ -20,11 +24,9 @@ import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { AddMembers } from './add-members.tsx';
 import { type ActionRunner, MemberMenu } from './member-menu.tsx';
-import { canAddMembers, getActingRole } from '@parley/react/internal/info/roles.ts';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
-import { type ListedMember, useMemberSearch } from './use-member-search.ts';
 
 /** A longer list would bury the settings below it. */
 const MEMBERS_SHOWN = 6;
@@ -32,7 +34,7 @@ const MEMBERS_SHOWN = 6;
 export function MemberList({ conversation }: { readonly conversation: Conversation }): ReactNode {
   const info = useStore(conversation.info);
   const [query, setQuery] = useState('');
-  const members = useMemberSearch(conversation, query.trim());
+  const members = useMemberSearch(conversation, query.trim(), getDisplayName);
   const { phase } = useEncryption();
   const { run, error: problem } = useAction((error) =>
     getReason(error) === 'BLOCKED' ? strings.bannedOrBlocked : describeLimitOrReason(error),

@@ -16,12 +16,8 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallContext } from '@parley/react/internal/calls/call-context.ts';
 import { openConversation } from '../chat/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import {
-  formatPresence,
-  getAvailability,
-  useUserPresence,
-} from '@parley/react/internal/chat/use-presence.ts';
+import { getAvailability, useHasFeature, useUserPresence } from '@parley/sdk/internal';
+import { formatPresence } from '@parley/react/internal/chat/use-presence.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getDisplayName, getHandle } from '@parley/react/internal/text/names.ts';

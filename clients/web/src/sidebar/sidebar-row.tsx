@@ -5,7 +5,7 @@ import { memo, type ReactNode, useMemo } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import { useHasCall } from '../calls/slots.tsx';
-import { getAvailability, useUserPresence } from '@parley/react/internal/chat/use-presence.ts';
+import { getAvailability, useUserPresence } from '@parley/sdk/internal';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { StatusEmoji } from '@parley/react/internal/people/status-emoji.tsx';

@@ -1,18 +1,15 @@
 /** Searches for what the composer suggests. */
-import {
-  type Client,
-  type Conversation,
-  type MemberQuery,
-  searchMembers,
-  type User,
-  type UserGroup,
-} from '@parley/sdk';
-import { foldName } from '@parley/sdk/markup';
-import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
-import { getReason } from '../text/reason-text.ts';
+import type { Client } from '../client-interface.ts';
+import type { Conversation } from '../conversation-interface.ts';
+import type { User } from '../protocol/contract.ts';
+import { type MemberQuery, searchMembers } from '../workspace/member-search.ts';
+import type { UserGroup } from '../workspace/user-groups.ts';
+import { foldName } from '../markup.ts';
+import { getReason } from '../protocol/errors.ts';
+import { getTypedName, hasGeneratedUsername } from './typed-user.ts';
 import { foundMembers, getGroupNames, getKnownMembers, isLargeGroup } from './known-members.ts';
 import { foundUserIds, getOutsiders } from './outsiders.ts';
-import { completesName } from '../text/typed-name.ts';
+import { completesName } from './typed-name.ts';
 
 const DEBOUNCE_MS = 200;
 const FOUND_MAX = 200;
@@ -77,7 +74,7 @@ async function findMembers(
 
 /** An older server, or a cluster during an upgrade, can only list the members. */
 export function lacksMemberSearch(error: unknown): boolean {
-  return /^(FEATURE_DISABLED|PROTOCOL_UNSUPPORTED)$/.test(getReason(error) ?? '');
+  return /^(FEATURE_DISABLED|PROTOCOL_UNSUPPORTED)$/.test(getReason(error));
 }
 
 /** Lists the users and groups that a mention would notify first, so that Enter selects them. */
@@ -95,7 +92,7 @@ export function suggest(
       .filter((user) =>
         completesName(
           begun,
-          getDisplayName(user),
+          getTypedName(user),
           hasGeneratedUsername(user) ? '' : (user.username ?? ''),
         ),
       );

@@ -1,5 +1,5 @@
-import type { Conversation } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
+import type { Conversation } from '../conversation-interface.ts';
+import { useClient, useStore } from '../react.ts';
 import { useEffect, useState } from 'react';
 import { isLargeGroup, useKnownMembers } from './known-members.ts';
 import { lookUpUsers } from './suggestions.ts';

@@ -1,5 +1,6 @@
 /** The users who can be mentioned beyond a conversation's known members. */
-import type { Client, User } from '@parley/sdk';
+import type { Client } from '../client-interface.ts';
+import type { User } from '../protocol/contract.ts';
 
 export const foundUserIds: WeakMap<Client, readonly string[]> = new WeakMap();
 

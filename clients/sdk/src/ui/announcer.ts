@@ -1,22 +1,24 @@
 /**
- * Screen reader announcements. Uses a single polite live region that is separate from the timeline, so that loading
- * more messages does not trigger announcements. Announces at most once every 1.5 s and batches anything that arrives in
- * between. A batch has every streamed answer, and the last of the other messages.
+ * Screen reader announcements. Announces at most once every 1.5 s and batches anything that arrives in between.
+ * A batch has every streamed answer, and the last of the other messages.
  */
-import { strings } from '../i18n/strings.ts';
 
 const EVERY_MS = 1_500;
 /** A conversation has at most this many previews at once. */
 export const ANSWERS_MAX = 8;
 
+type DescribeBatch = (count: number, last: string) => string;
+
 export class Announcer {
   readonly #announce: (text: string) => void;
+  readonly #describeBatch: DescribeBatch;
   #pending: { count: number; last: string } | undefined;
   #answers: string[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(announce: (text: string) => void) {
+  constructor(announce: (text: string) => void, describeBatch: DescribeBatch) {
     this.#announce = announce;
+    this.#describeBatch = describeBatch;
   }
 
   enqueue(text: string, isAnswer = false): void {
@@ -35,7 +37,7 @@ export class Announcer {
   #flush(): void {
     const texts = this.#answers;
     const { count = 0, last = '' } = this.#pending ?? {};
-    if (count > 0) texts.push(count === 1 ? last : strings.arrived(count, last));
+    if (count > 0) texts.push(count === 1 ? last : this.#describeBatch(count, last));
     this.stop();
     if (texts.length === 0) return;
     this.#announce(texts.join('\n'));

@@ -1,5 +1,5 @@
 /** Decides who can vote in a poll, using the broker's rule for votes. */
-import type { Info } from '@parley/sdk';
+import type { Info } from '../conversation-interface.ts';
 
 /** Members of an announcement-only group can vote, unless encryption keeps the server from recognizing a vote. */
 export function canVoteIn(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { getTextDirection } from './direction.ts';
+import { getTextDirection } from './text-direction.ts';
 
 describe('the direction of a message', () => {
   for (const [text, direction] of [

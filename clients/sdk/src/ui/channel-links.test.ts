@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { parseMarkup, toMarkup } from '@parley/sdk/markup';
+import { deriveSeed } from '../../test/test-seed.ts';
+import { parseMarkup, toMarkup } from '../markup.ts';
 import { linkChannels } from './channel-links.ts';
 
 describe('channel links', () => {

@@ -1,6 +1,7 @@
 /** Reports what the server's settings deny the user, so that its controls can be hidden. The server enforces them. */
-import { callMethod, type Client } from '@parley/sdk';
-import { useClient } from '@parley/sdk/react';
+import type { Client } from '../client-interface.ts';
+import { callMethod } from '../protocol/server-calls.ts';
+import { useClient } from '../react.ts';
 import { useEffect, useState } from 'react';
 
 interface Restrictions {

@@ -1,6 +1,7 @@
 /** Turns `#name` in an outgoing message into a link to the channel. */
-import type { Client, Text } from '@parley/sdk';
-import type { ParsedMarkup } from '@parley/sdk/markup';
+import type { Client } from '../client-interface.ts';
+import type { Text } from '../protocol/contract.ts';
+import type { ParsedMarkup } from '../markup.ts';
 
 const known = new WeakMap<Client, Map<string, string>>();
 

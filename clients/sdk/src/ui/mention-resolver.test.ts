@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { createMemberResolver, getMentionName } from './mentions.ts';
+import { createMemberResolver, getMentionName } from './mention-resolver.ts';
 
 describe('the name that a chosen mention inserts', () => {
   it('is the display name of an application’s user, unless that would mention someone else or nobody', () => {

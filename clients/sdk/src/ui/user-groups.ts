@@ -1,8 +1,10 @@
 /** The user groups that the composer can suggest and mention. */
-import { type Client, listUserGroups, type Text, type UserGroup } from '@parley/sdk';
-import { useClient, useMe, useStore } from '@parley/sdk/react';
+import type { Client } from '../client-interface.ts';
+import type { Text } from '../protocol/contract.ts';
+import { listUserGroups, type UserGroup } from '../workspace/user-groups.ts';
+import { useClient, useMe, useStore } from '../react.ts';
 import { useEffect, useState } from 'react';
-import { foldName, type MentionResolver } from '@parley/sdk/markup';
+import { foldName, type MentionResolver } from '../markup.ts';
 
 const MAX_AGE_MS = 300_000;
 const SUGGESTING_MAX_AGE_MS = 5_000;

@@ -1,6 +1,8 @@
 /** The members whom the composer knows: all of them in a small conversation, and the latest search results in a large one. */
-import type { Client, Conversation, MemberList, User } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import type { Client } from '../client-interface.ts';
+import type { Conversation, MemberList } from '../conversation-interface.ts';
+import type { User } from '../protocol/contract.ts';
+import { useStore } from '../react.ts';
 
 /** Includes every encrypted group, whose names must be matched on the device. */
 const LOADED_MAX = 400;

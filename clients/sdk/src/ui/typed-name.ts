@@ -1,5 +1,5 @@
-import { matchesName } from '@parley/sdk';
-import { foldName } from '@parley/sdk/markup';
+import { matchesName } from '../protocol/name-search.ts';
+import { foldName } from '../markup.ts';
 
 /** Whether to suggest a name for the text after `@` or `#`. Final punctuation may end the sentence, so it must match exactly. */
 export function completesName(typed: string, ...names: readonly string[]): boolean {

@@ -1,0 +1,14 @@
+const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/t\/([1-9]\d{0,14}))?(?:\/(\d{1,15}))?$/;
+
+interface LinkTarget {
+  readonly conversationId: string;
+  readonly root: number | undefined;
+  readonly target: number | undefined;
+}
+
+/** Parses the fragment of a link to a conversation, a thread or a message in the web client. */
+export function parseConversationLink(hash: string): LinkTarget | undefined {
+  const [, conversationId, root, target] = CONVERSATION.exec(hash) ?? [];
+  if (conversationId === undefined) return undefined;
+  return { conversationId, root: Number(root) || undefined, target: Number(target) || undefined };
+}
