@@ -1,15 +1,27 @@
-/** A message with its quote, photos, receipt and reactions. */
-import type { Conversation, MessageRef, MessageRow, Quote } from '@parley/sdk';
+/** A message with its quote, files, receipt and reactions. */
+import {
+  type Conversation,
+  findVotedOption,
+  type MessageRef,
+  type MessageRow,
+  type Quote,
+  type WaitingRow,
+} from '@parley/sdk';
 import { useSendState } from '@parley/sdk/react';
-import { Pressable, StyleSheet, View } from 'react-native';
-import { Photo } from '../photos/photo.tsx';
+import { ActivityIndicator, Pressable, StyleSheet, View } from 'react-native';
 import { useName } from '../account/avatar.tsx';
+import { isEncryptionProblem, SendProblem, Undecrypted } from '../encryption/message-problems.tsx';
+import { Attachments } from '../media/attachments.tsx';
+import { describeFileFailure } from '../media/file-problems.ts';
 import { Button, Label } from '../ui/controls.tsx';
 import { describeReason } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { formatTime } from '../ui/time.ts';
-import { findMissingFeature, getBubbleText, isPhoto, summarize } from './content.ts';
+import { findMissingFeature, getBubbleText, isPreview, summarize } from './content.ts';
 import { FormattedText } from './formatted-text.tsx';
+import { LinkPreview } from './link-preview.tsx';
+import { MessageButtons } from './message-buttons.tsx';
+import { PollCard } from './poll-card.tsx';
 import { Receipt } from './receipt.tsx';
 import { strings } from '../i18n/strings.ts';
 
@@ -18,17 +30,28 @@ interface BubbleProps {
   readonly row: MessageRow;
   /** Whether the previous row is a message from the same sender. */
   readonly isContinuation: boolean;
+  /** Whether the conversation is encrypted but this message is not. */
+  readonly isPlaintext: boolean;
   readonly onActions: () => void;
   readonly onJump: (sequence: number) => void;
 }
 
-export function Bubble({ conversation, row, isContinuation, onActions, onJump }: BubbleProps) {
+export function Bubble({
+  conversation,
+  row,
+  isContinuation,
+  isPlaintext,
+  onActions,
+  onJump,
+}: BubbleProps) {
   const colors = useColors();
   const sender = useName(row.sender);
   const { mine, quote, content = {} } = row;
   const missing = findMissingFeature(content);
   const text = getBubbleText(content);
   const pending = row.pending ?? row.change;
+  const { poll, card } = content;
+  const shared = { conversation, row, onLongPress: onActions };
   const showsSender = !mine && !isContinuation && row.sender !== conversation.info.get().peer;
   return (
     <View
@@ -54,39 +77,67 @@ export function Bubble({ conversation, row, isContinuation, onActions, onJump }:
           </Label>
         )}
         {content.forwardOf ? <Note text={strings.forwarded} /> : null}
-        {row.threadRoot ? <Note text={strings.repliedInAThread} /> : null}
+        {isPlaintext && <Note text={strings.plaintextMessage} />}
         {quote && <QuoteButton quote={quote} onPress={() => onJump(quote.sequence)} />}
-        {content.attachments?.filter(isPhoto).map((attachment, index) => (
-          <Photo
-            key={index}
+        {content.attachments && <Attachments {...shared} />}
+        {card && (
+          <LinkPreview
+            card={card}
             conversationId={conversation.id}
-            row={row}
-            attachment={attachment}
+            sequence={row.sequence}
             onLongPress={onActions}
           />
-        ))}
+        )}
+        {poll && <PollCard {...shared} poll={poll} />}
         <View style={styles.body}>
           {row.deleted && <Note text={strings.messageDeleted} />}
-          {text.body !== '' && <FormattedText {...text} />}
+          {text.body !== '' && !poll && <FormattedText text={text} onLongPress={onActions} />}
           {missing !== undefined && <Note text={strings.missingFeature(missing)} />}
           <View style={styles.status}>
-            <Pressable
-              role="button"
-              aria-label={strings.actionsOf(sender, formatTime(row.timeMs))}
-              hitSlop={12}
-              onPress={onActions}
-            >
-              <Label size="small" color="muted" style={{ fontSize: 12 }}>
-                {row.edited ? `${strings.edited} ` : ''}
-                {formatTime(row.timeMs)}
-              </Label>
-            </Pressable>
+            {isPreview(row) ? (
+              <ActivityIndicator aria-label={strings.isTyping(sender)} color={colors.muted} />
+            ) : (
+              <Pressable
+                role="button"
+                aria-label={strings.actionsOf(sender, formatTime(row.timeMs))}
+                hitSlop={12}
+                onPress={onActions}
+              >
+                <Label size="small" color="muted" style={{ fontSize: 12 }}>
+                  {row.edited && !row.deleted ? `${strings.edited} ` : ''}
+                  {formatTime(row.timeMs)}
+                </Label>
+              </Pressable>
+            )}
             <Receipt state={row.state} />
           </View>
         </View>
       </Pressable>
-      {row.reactions.length > 0 && <Reactions conversation={conversation} row={row} />}
-      {pending && <Failure pending={pending} />}
+      <Reactions conversation={conversation} row={row} />
+      <MessageButtons conversation={conversation} row={row} />
+      {mine && <Undecrypted conversation={conversation} row={row} />}
+      {pending && <Failure pending={pending} isSend={pending === row.pending} />}
+    </View>
+  );
+}
+
+/** An encrypted message that this device cannot read yet. */
+export function WaitingBubble({
+  conversation,
+  row,
+}: {
+  conversation: Conversation;
+  row: WaitingRow;
+}) {
+  const colors = useColors();
+  return (
+    <View style={[styles.row, { alignItems: row.mine ? 'flex-end' : 'flex-start', paddingTop: 7 }]}>
+      <View
+        style={[styles.bubble, { backgroundColor: row.mine ? colors.outgoing : colors.incoming }]}
+      >
+        <Note text={`${useName(row.sender)} · ${formatTime(row.timeMs)}`} />
+        <Undecrypted conversation={conversation} row={row} />
+      </View>
     </View>
   );
 }
@@ -123,9 +174,13 @@ export function QuoteView({ title, text }: { title: string; text: string }) {
 
 function Reactions({ conversation, row }: Pick<BubbleProps, 'conversation' | 'row'>) {
   const colors = useColors();
+  const reactions = row.reactions.filter(
+    ({ emoji }) => findVotedOption(row.content?.poll, emoji) < 0,
+  );
+  if (reactions.length === 0) return null;
   return (
     <View style={styles.reactions}>
-      {row.reactions.map(({ emoji, count = 0, me = false }) => (
+      {reactions.map(({ emoji, count = 0, me = false }) => (
         <Pressable
           key={emoji}
           role="checkbox"
@@ -146,13 +201,15 @@ function Reactions({ conversation, row }: Pick<BubbleProps, 'conversation' | 'ro
   );
 }
 
-function Failure({ pending }: { pending: MessageRef }) {
+function Failure({ pending, isSend }: { pending: MessageRef; isSend: boolean }) {
   const state = useSendState(pending);
+  if (state && isEncryptionProblem(state)) return <SendProblem pending={pending} />;
   if (state?.is !== 'FAILED') return null;
   return (
     <>
       <Label role="alert" size="small" color="danger">
-        {strings.sendFailed} {state.metadata?.['text'] || describeReason(state.reason)}
+        {isSend ? strings.sendFailed : strings.notChanged}{' '}
+        {describeFileFailure(state) ?? (state.metadata?.['text'] || describeReason(state.reason))}
       </Label>
       <View style={{ flexDirection: 'row' }}>
         {state.retryable && <Button label={strings.retry} onPress={() => pending.retry()} />}

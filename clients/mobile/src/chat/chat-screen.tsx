@@ -1,140 +1,77 @@
 /** A conversation. */
-import type { Conversation, Info, Place, Timeline } from '@parley/sdk';
-import { useConnection, useInfo, useStore, useTyping } from '@parley/sdk/react';
-import type { MessageTarget } from '@parley/sdk/react-native';
-import { useEffect, useMemo, useState } from 'react';
+import type { Conversation } from '@parley/sdk';
+import { useClient, useInfo, useTyping } from '@parley/sdk/react';
+import { useMemo } from 'react';
 import { View } from 'react-native';
-import { useSession } from '../account/session-context.ts';
 import { Avatar, useName } from '../account/avatar.tsx';
-import { Button, openLink } from '../ui/controls.tsx';
-import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
-import { useColors } from '../ui/theme.ts';
-import { Composer } from './composer.tsx';
-import { MessageList } from './message-list.tsx';
-import { Line } from './service-line.tsx';
-import type { Jump } from './use-scroll.ts';
+import { ChatGate } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
+import { useTitle } from '../people/use-title.ts';
+import type { ScreenProps } from '../routes.ts';
+import { IconButton } from '../ui/controls.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { Header, Screen } from '../ui/screen.tsx';
+import { ChatBody } from './chat-body.tsx';
+import { OnlineDot, useOnlineCount, usePresenceText } from './presence.tsx';
 
-export function ChatScreen({
-  target,
-  onBack,
-}: {
-  target: MessageTarget | { peer: string };
-  onBack: () => void;
-}) {
-  const { client, push, url } = useSession();
+export function ChatScreen({ navigation, route: { params } }: ScreenProps<'chat'>) {
+  const client = useClient();
   const conversation = useMemo(
     () =>
-      'peer' in target ? client.direct(target.peer) : client.conversation(target.conversationId),
-    [client, target],
+      'peer' in params ? client.direct(params.peer) : client.conversation(params.conversationId),
+    [client, params],
   );
   const info = useInfo(conversation);
-  const name = info.name || strings.conversation;
-  useEffect(() => {
-    push?.dismiss(info.id).catch(() => undefined);
-  }, [push, info.id, info.readThrough]);
+  const { id, peer, picture, encrypted } = info;
+  const title = useTitle(info);
   return (
     <Screen>
       <Header
-        title={name}
+        title={title}
         subtitle={useSubtitle(conversation)}
-        onBack={onBack}
-        avatar={
-          <Avatar id={info.id} name={name} peer={info.peer} picture={info.picture} size={38} />
+        onBack={() => navigation.goBack()}
+        onPress={() =>
+          peer === undefined
+            ? navigation.push('info', { conversationId: id })
+            : navigation.push('person', { userId: peer })
         }
-      />
-      {info.encrypted ? (
-        <EmptyState title={strings.endToEndEncrypted} text={strings.encryptedHint}>
-          <Button label={strings.openInBrowser} onPress={() => openLink(`${url}/#/c/${info.id}`)} />
-        </EmptyState>
-      ) : (
-        <Messages
-          conversation={conversation}
-          sequence={'peer' in target ? undefined : target.sequence}
+        avatar={
+          <View aria-hidden>
+            <Avatar id={id} name={info.name || title} peer={peer} picture={picture} size={38} />
+            <OnlineDot userId={peer} />
+          </View>
+        }
+      >
+        {encrypted && (
+          <View accessible role="img" aria-label={strings.endToEndEncrypted}>
+            <Icon name="lock" color="muted" size={18} />
+          </View>
+        )}
+        <IconButton
+          icon="search"
+          label={strings.searchChat}
+          onPress={() => navigation.push('search', { conversationId: id })}
         />
-      )}
+      </Header>
+      <ChatGate conversation={conversation}>
+        <ChatBody
+          key={id}
+          conversation={conversation}
+          target={'peer' in params ? undefined : params}
+        />
+      </ChatGate>
     </Screen>
   );
 }
 
-function Messages({
-  conversation,
-  sequence,
-}: {
-  conversation: Conversation;
-  sequence: number | undefined;
-}) {
-  const colors = useColors();
-  const info = useInfo(conversation);
-  const [jump, setJump] = useState<Jump>({ to: sequence ?? 'first-unread' });
-  // A notification's message is usually newer than the cache, so the timeline moves to it once it has been synced.
-  const isSynced = typeof jump.to !== 'number' || info.head >= jump.to;
-  const timeline = useTimelineAt(conversation, jump, isSynced);
-  const state = useStore(timeline);
-  const isLive = useConnection().phase === 'live';
-  const retry = (): void => setJump({ ...jump });
-  useEffect(() => {
-    if (isLive && state?.failed !== undefined) retry();
-  }, [isLive]);
-  return (
-    <>
-      <View style={{ flex: 1, backgroundColor: colors.canvas }}>
-        {state?.failed !== undefined && <Button label={strings.loadFailed} onPress={retry} />}
-        {timeline ? (
-          <MessageList
-            conversation={conversation}
-            timeline={timeline}
-            jump={jump}
-            onJump={(to) => setJump({ to })}
-          />
-        ) : (
-          <Spinner />
-        )}
-      </View>
-      {info.canSend && (
-        <Composer
-          conversation={conversation}
-          rows={state?.rows ?? []}
-          onSent={() => setJump({ to: 'latest' })}
-        />
-      )}
-      {!info.canSend && isSynced && <Line text={describeReadOnly(info)} />}
-    </>
-  );
-}
-
-function useTimelineAt(
-  conversation: Conversation,
-  jump: Jump,
-  isSynced: boolean,
-): Timeline | undefined {
-  const [timeline, setTimeline] = useState<Timeline>();
-  const place: Place =
-    typeof jump.to !== 'number' ? jump.to : isSynced ? { sequence: jump.to } : 'latest';
-  useEffect(() => {
-    if (timeline === undefined) setTimeline(conversation.timeline(place));
-    else if (place !== 'latest' || !timeline.get().atEnd || timeline.get().failed) {
-      if (place === 'latest') timeline.follow(true);
-      void timeline.moveTo(place);
-    }
-  }, [jump, isSynced]);
-  useEffect(() => () => timeline?.close(), [timeline]);
-  return timeline;
-}
-
 function useSubtitle(conversation: Conversation): string {
-  const { kind, memberCount } = useInfo(conversation);
+  const { kind, memberCount, peer } = useInfo(conversation);
   const typing = useTyping(conversation);
   const name = useName(typing[0]);
+  const presence = usePresenceText(peer);
+  const online = useOnlineCount(conversation);
   if (typing.length > 1) return strings.severalPeopleAreTyping;
   if (typing.length === 1) return kind === 'group' ? strings.isTyping(name) : strings.typing;
-  if (kind === 'direct' || memberCount === 0) return '';
-  return strings.memberCount(memberCount);
-}
-
-function describeReadOnly({ blocked, closed, deleted, archivedForAll, role }: Info): string {
-  if (deleted) return strings.thisConversationWasDeleted;
-  if (blocked) return strings.blocked;
-  if (closed || archivedForAll) return strings.thisConversationIsReadOnly;
-  return role === undefined ? strings.notMember : strings.cannotSend;
+  if (kind === 'direct' || memberCount === 0) return presence;
+  return strings.memberCount(memberCount) + (online > 0 ? ` · ${strings.online(online)}` : '');
 }

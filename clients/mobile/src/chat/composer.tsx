@@ -1,18 +1,21 @@
-/** The message field, with the quoted message and the attached photo. */
-import type { Conversation, MessageRow, Row } from '@parley/sdk';
-import { useDraft } from '@parley/sdk/react';
-import { useState } from 'react';
-import { Image, Platform, StyleSheet, TextInput, View } from 'react-native';
-import { type PickedPhoto, pickPhoto } from '../photos/pick-photo.ts';
+/** The message field, with the message that it answers or edits, and the attached files. */
+import type { Conversation, Draft, MessageRow, Row, SendOptions } from '@parley/sdk';
+import { cancelEdit, findBegunMention, parseDraft } from '@parley/sdk/internal';
+import { useClient, useInfo, useStore } from '@parley/sdk/react';
+import { type ComponentRef, useEffect, useReducer, useRef, useState } from 'react';
+import { Platform, StyleSheet, TextInput, View } from 'react-native';
 import { useName } from '../account/avatar.tsx';
-import { useSession } from '../account/session-context.ts';
+import { strings } from '../i18n/strings.ts';
+import { AttachButton, StagedStrip } from '../media/attach.tsx';
+import { useStagedFiles } from '../media/staged-files.ts';
+import { RecordButton, RecordingBar, useRecorder } from '../media/voice-recorder.tsx';
 import { IconButton } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { Banner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { QuoteView } from './bubble.tsx';
 import { summarizeRow } from './content.ts';
-import { strings } from '../i18n/strings.ts';
+import { MentionList } from './mention-list.tsx';
 
 interface ComposerProps {
   readonly conversation: Conversation;
@@ -22,91 +25,128 @@ interface ComposerProps {
 
 export function Composer({ conversation, rows, onSent }: ComposerProps) {
   const colors = useColors();
-  const [draft, setDraft] = useDraft(conversation);
-  // A native field loses its cursor position unless its value changes synchronously.
-  const [typed, setTyped] = useState<string>();
-  const text = typed ?? draft.text;
-  const [photo, setPhoto] = useState<PickedPhoto>();
-  const { replyTo } = draft;
-  const body = text.trim();
-  const canSend = body !== '' || photo !== undefined;
-  const { files } = useSession();
-  const pick = useAction(async () => setPhoto((files && (await pickPhoto(files))) ?? photo));
-  const send = useAction(async () => {
-    conversation.send(body === '' ? {} : { text: { body } }, {
-      ...(replyTo && { replyTo }),
-      ...(photo && { files: [photo.file] }),
-    });
-    setTyped('');
-    setPhoto(undefined);
-    onSent();
-  });
-  const change = (next: string): void => {
-    setTyped(next);
-    setDraft({ ...draft, text: next });
-    if (next !== '') conversation.setTyping();
+  const client = useClient();
+  const { id, threadRoot } = conversation;
+  const hasTimer = useInfo(conversation).messageTimerMs > 0;
+  const draft = useStore(conversation.draft);
+  const { text, replyTo, editOf } = draft;
+  const target = rows.find(
+    (row): row is MessageRow => row.is === 'message' && row.key === (editOf ?? replyTo),
+  );
+  const staged = useStagedFiles(threadRoot ? `${id}/${threadRoot}` : id);
+  const recorder = useRecorder(staged);
+  const { run, error } = useAction();
+  const field = useRef<ComponentRef<typeof TextInput>>(null);
+  const [caret, setCaret] = useState(Infinity);
+  const [, render] = useReducer((count: number) => count + 1, 0);
+  useEffect(() => {
+    if (editOf ?? replyTo) field.current?.focus();
+  }, [editOf, replyTo]);
+
+  const write = (next: string): void => {
+    conversation.draft.set({ ...draft, text: next });
+    // The store notifies later, and a native field loses its cursor position unless its value changes synchronously.
+    render();
+    if (next !== '' && editOf === undefined) conversation.setTyping();
   };
+  const begun = findBegunMention(text.slice(0, caret));
+  const mention = (name: string): void => {
+    const before = text.slice(0, Math.min(caret, text.length) - (begun?.length ?? 0)) + name;
+    write(before + text.slice(caret));
+    setCaret(before.length);
+  };
+  const post = (files?: SendOptions['files']) => {
+    // The user can keep typing while the files are being read.
+    const { text: markup, replyTo: quoted } = conversation.draft.get();
+    const content = markup.trim() === '' ? {} : { text: parseDraft(markup, client, conversation) };
+    const sent = conversation.send(content, {
+      ...(quoted && { replyTo: quoted }),
+      ...(files && { files }),
+    });
+    onSent();
+    return sent;
+  };
+  const save = (): void => {
+    if (target?.content === undefined) throw new Error(strings.editedMessageMissing);
+    // An edit replaces the whole message.
+    const { text: previous, attachments, card } = target.content;
+    conversation.edit(target.key, {
+      text: parseDraft(text, client, conversation, previous),
+      ...(attachments && { attachments }),
+      ...(card && text.includes(card.url) && { card }),
+    });
+  };
+  const hasFiles = editOf === undefined && staged.count > 0;
+  const submit = (): void =>
+    run(async () => (editOf ? save() : hasFiles ? staged.send(post) : post()));
+
   return (
     <>
-      {pick.error !== undefined && <Banner text={strings.badPhoto} />}
-      {send.error !== undefined && <Banner text={send.error} />}
-      {replyTo !== undefined && (
-        <ReplyBar rows={rows} replyTo={replyTo} onCancel={() => setDraft({ text })} />
+      {error !== undefined && <Banner text={error} />}
+      <MentionList conversation={conversation} begun={begun} onSelect={mention} />
+      {(editOf ?? replyTo) !== undefined && (
+        <DraftNote conversation={conversation} draft={draft} target={target} />
       )}
-      {photo && (
-        <View style={styles.attachment}>
-          <Image source={{ uri: photo.uri }} style={styles.thumbnail} />
-          <IconButton
-            icon="close"
-            label={strings.removePhoto}
-            onPress={() => setPhoto(undefined)}
+      {editOf === undefined && <StagedStrip staged={staged} />}
+      {recorder.isActive ? (
+        <RecordingBar recorder={recorder} onSend={() => run(() => staged.send(post))} />
+      ) : (
+        <View style={styles.bar}>
+          {editOf === undefined && <AttachButton staged={staged} />}
+          <TextInput
+            ref={field}
+            aria-label={threadRoot ? strings.reply : strings.message}
+            placeholder={
+              hasTimer ? strings.vanishingMessage : threadRoot ? strings.reply : strings.message
+            }
+            placeholderTextColor={colors.muted}
+            multiline
+            {...(Platform.OS === 'web' && { rows: Math.min(5, text.split('\n').length) })}
+            value={text}
+            onChangeText={write}
+            onSelectionChange={({ nativeEvent: { selection } }) =>
+              setCaret(selection.end === text.length ? Infinity : selection.end)
+            }
+            style={[styles.input, { color: colors.text, backgroundColor: colors.field }]}
           />
+          {text.trim() !== '' || hasFiles ? (
+            <IconButton
+              icon={editOf ? 'check' : 'send'}
+              label={editOf ? strings.save : strings.send}
+              kind="primary"
+              onPress={submit}
+            />
+          ) : (
+            editOf === undefined && <RecordButton recorder={recorder} />
+          )}
         </View>
       )}
-      <View style={styles.bar}>
-        <IconButton
-          icon={pick.isBusy ? 'clock' : 'photo'}
-          label={strings.addPhoto}
-          onPress={pick.run}
-        />
-        <TextInput
-          aria-label={strings.message}
-          placeholder={strings.message}
-          placeholderTextColor={colors.muted}
-          multiline
-          {...(Platform.OS === 'web' && { rows: 1 })}
-          value={text}
-          onChangeText={change}
-          style={[styles.input, { color: colors.text, backgroundColor: colors.field }]}
-        />
-        {canSend && (
-          <IconButton icon="send" label={strings.send} kind="primary" onPress={send.run} />
-        )}
-      </View>
     </>
   );
 }
 
-function ReplyBar({
-  rows,
-  replyTo,
-  onCancel,
-}: {
-  rows: readonly Row[];
-  replyTo: string;
-  onCancel: () => void;
-}) {
-  const quoted = rows.find((row): row is MessageRow => row.is === 'message' && row.key === replyTo);
-  const name = useName(quoted?.sender);
+interface DraftNoteProps {
+  readonly conversation: Conversation;
+  readonly draft: Draft;
+  readonly target: MessageRow | undefined;
+}
+
+function DraftNote({ conversation, draft: { text, editOf }, target }: DraftNoteProps) {
+  const name = useName(target?.sender);
+  const replying = target ? strings.replyingTo(name) : strings.replying;
   return (
-    <View style={styles.attachment}>
+    <View style={styles.note}>
       <View style={{ flex: 1 }}>
         <QuoteView
-          title={quoted ? strings.replyingTo(name) : strings.replying}
-          text={quoted ? summarizeRow(quoted) : strings.anEarlierMessage}
+          title={editOf ? strings.editing : replying}
+          text={target ? summarizeRow(target) : strings.anEarlierMessage}
         />
       </View>
-      <IconButton icon="close" label={strings.cancelReply} onPress={onCancel} />
+      <IconButton
+        icon="close"
+        label={editOf ? strings.cancelEdit : strings.cancelReply}
+        onPress={() => (editOf ? cancelEdit(conversation) : conversation.draft.set({ text }))}
+      />
     </View>
   );
 }
@@ -123,12 +163,11 @@ const styles = StyleSheet.create({
     borderRadius: 22,
     fontSize: 16,
   },
-  attachment: {
+  note: {
     flexDirection: 'row',
     alignItems: 'center',
     paddingStart: 16,
     paddingEnd: 8,
     paddingTop: 8,
   },
-  thumbnail: { width: 72, height: 72, borderRadius: 12 },
 });

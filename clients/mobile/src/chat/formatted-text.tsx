@@ -1,49 +1,207 @@
-/** Renders a message's text with its inline formatting and links. */
-import type { Entity, Text as MessageText } from '@parley/sdk';
-import { Platform, Text, type TextStyle } from 'react-native';
+/** Renders a message's text with its formatting, links and mentions. */
+import type { Text as MessageText } from '@parley/sdk';
+import { getTextDirection } from '@parley/sdk/internal';
+import { type Block, type Segment, toBlocks } from '@parley/sdk/markup';
+import { useClient, usePerson } from '@parley/sdk/react';
+import { findShortLinks } from '@parley/sdk/short-links';
+import { createContext, useContext, useMemo } from 'react';
+import {
+  I18nManager,
+  Platform,
+  ScrollView,
+  StyleSheet,
+  Text,
+  type TextStyle,
+  View,
+} from 'react-native';
+import { getName } from '../account/avatar.tsx';
+import { canReorder } from '../i18n/catalog.ts';
 import { language } from '../i18n/strings.ts';
-import { Label, openLink } from '../ui/controls.tsx';
+import { useRoutes } from '../routes.ts';
+import { Label } from '../ui/controls.tsx';
 import { useColors } from '../ui/theme.ts';
-import { isolateRuns, splitRuns } from './text-runs.ts';
+import { LinkContext } from './links.tsx';
 
+interface Flow {
+  readonly isRightToLeft: boolean;
+  /** Keeps a link, code or a mention from reordering the sentence around it. */
+  readonly isolate: (text: string, starts?: boolean, ends?: boolean) => string;
+  /** A link takes the touch from the bubble. */
+  readonly onLongPress: () => void;
+}
+
+const FlowContext = createContext<Flow>({
+  isRightToLeft: false,
+  isolate: String,
+  onLongPress: () => undefined,
+});
 const MONOSPACE = { fontFamily: Platform.OS === 'ios' ? 'Menlo' : 'monospace', fontSize: 14 };
-const STYLES = new Map<string, TextStyle>([
-  ['bold', { fontWeight: '700' }],
-  ['mention', { fontWeight: '600' }],
-  ['mention_group', { fontWeight: '600' }],
-  ['channel', {}],
-  ['italic', { fontStyle: 'italic' }],
-  ['quote', { fontStyle: 'italic' }],
-  ['strike', { textDecorationLine: 'line-through' }],
-  ['link', { textDecorationLine: 'underline' }],
-  ['code', MONOSPACE],
-  ['pre', MONOSPACE],
-]);
+const STYLES: Record<string, TextStyle> = {
+  bold: { fontWeight: '700' },
+  italic: { fontStyle: 'italic' },
+  strike: { textDecorationLine: 'line-through' },
+  code: MONOSPACE,
+};
+const CARD_COLORS: Record<string, string> = {
+  card_red: '#e5484d',
+  card_yellow: '#d99a00',
+  card_green: '#23a55a',
+};
 
-export function FormattedText({ body, entities = [] }: MessageText) {
+export function FormattedText({
+  text,
+  onLongPress,
+}: {
+  text: MessageText;
+  onLongPress: () => void;
+}) {
   const { accent } = useColors();
-  const runs = isolateRuns(splitRuns({ body, entities }, STYLES), language);
+  const blocks = useMemo(() => toBlocks({ ...text, findShortLinks }), [text]);
+  const isMixed = canReorder(text.body, language);
+  const flow: Flow = {
+    isRightToLeft: isMixed && getTextDirection(text.body) === 'rtl',
+    isolate: (part, starts = true, ends = true) =>
+      (isMixed && starts ? '\u2068' : '') + part + (isMixed && ends ? '\u2069' : ''),
+    onLongPress,
+  };
   return (
-    <Label style={{ flexShrink: 1 }}>
-      {runs.map(({ text, entities: active }, index) => {
-        const link = active.find(({ type }) => type === 'link');
-        return (
-          <Text
-            key={index}
-            style={[active.map(({ type }) => STYLES.get(type)), link && { color: accent }]}
-            {...(link && {
-              role: 'link',
-              onPress: () => openLink(link.url || body.slice(...getRange(link))),
-            })}
+    <FlowContext value={flow}>
+      <View style={{ flexShrink: 1 }}>
+        {blocks.map((block, i) => (
+          <View
+            key={i}
+            style={
+              block.card && [styles.quote, { borderColor: CARD_COLORS[block.card.type] ?? accent }]
+            }
           >
-            {text}
-          </Text>
-        );
-      })}
+            <BlockView block={block} />
+          </View>
+        ))}
+      </View>
+    </FlowContext>
+  );
+}
+
+function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { block: Block }) {
+  const { inset, muted } = useColors();
+  const { isRightToLeft } = useContext(FlowContext);
+  if (is === 'text') return <Paragraph pieces={pieces} />;
+  if (is === 'heading') return <Paragraph pieces={pieces} isHeading />;
+  if (is === 'pre')
+    return <Label style={[styles.code, { backgroundColor: inset }]}>{pieces[0]?.text}</Label>;
+  if (is === 'quote')
+    return (
+      <View style={[styles.quote, { marginVertical: 2, borderColor: muted }]}>
+        <Paragraph pieces={pieces} />
+      </View>
+    );
+  if (is === 'table')
+    return (
+      <ScrollView
+        horizontal
+        style={{ flexGrow: 0, marginVertical: 4 }}
+        contentContainerStyle={{ flexDirection: 'column' }}
+      >
+        {rows.map((cells, row) => (
+          <View
+            key={row}
+            style={{ flexDirection: 'row', ...(row % 2 === 0 && { backgroundColor: inset }) }}
+          >
+            {cells.map((cell, column) => (
+              <View key={column} style={{ width: 124, padding: 6 }}>
+                <Paragraph pieces={cell} isHeading={row === 0} />
+              </View>
+            ))}
+          </View>
+        ))}
+      </ScrollView>
+    );
+  const flexDirection = isRightToLeft === I18nManager.isRTL ? 'row' : 'row-reverse';
+  return (
+    <View style={{ flexDirection, gap: 6 }}>
+      <View style={{ width: Math.min(level, 12) * 6 }} />
+      <Label>{is === 'bullet' ? '•' : mark}</Label>
+      <Paragraph pieces={pieces} />
+    </View>
+  );
+}
+
+function Paragraph({ pieces, isHeading }: { pieces: readonly Segment[]; isHeading?: boolean }) {
+  const { isRightToLeft } = useContext(FlowContext);
+  // Android has no `writingDirection`, and takes each line's direction from its first strong character.
+  const mark = isRightToLeft ? '\u200f' : '';
+  const groups: Segment[][] = [];
+  for (const piece of pieces) {
+    const marked = { ...piece, text: piece.text.replaceAll('\n', `\n${mark}`) };
+    const last = groups.at(-1);
+    if (piece.href !== undefined && piece.href === last?.[0]?.href) last.push(marked);
+    else groups.push([marked]);
+  }
+  return (
+    <Label
+      style={[{ flexShrink: 1 }, isHeading && STYLES['bold'], isRightToLeft && styles.rightToLeft]}
+    >
+      {mark}
+      {groups.map((group, i) => (
+        <Span key={i} pieces={group} />
+      ))}
     </Label>
   );
 }
 
-function getRange({ offset = 0, length = 0 }: Entity): [number, number] {
-  return [offset, offset + length];
+/** Renders the pieces of one link, or one other piece. */
+function Span({ pieces }: { pieces: readonly Segment[] }) {
+  const { accent, inset } = useColors();
+  const { isolate, onLongPress } = useContext(FlowContext);
+  const openLink = useContext(LinkContext);
+  const navigation = useRoutes();
+  const client = useClient();
+  const { href, mentions, channel, styles: kinds = [] } = pieces[0] ?? {};
+  const userId = mentions === 'all' || href !== undefined ? undefined : mentions;
+  const user = usePerson(userId);
+  const isMarked = (href ?? mentions ?? channel) !== undefined;
+  const isIsolated = isMarked || kinds.includes('code');
+  const open = (): void => {
+    if (href !== undefined) openLink(href, pieces.map(({ text }) => text).join(''));
+    else if (userId !== undefined) navigation.push('person', { userId });
+    else if (channel !== undefined) {
+      const isMember = client.conversation(channel).info.get().role !== undefined;
+      navigation.push(isMember ? 'chat' : 'channelPreview', { conversationId: channel });
+    }
+  };
+  return (
+    <Text
+      style={isMarked && [{ color: accent }, href === undefined ? styles.mention : styles.link]}
+      {...((href ?? userId ?? channel) !== undefined && {
+        role: 'link',
+        onPress: open,
+        onLongPress,
+      })}
+    >
+      {pieces.map(({ text, styles: names }, i) => (
+        <Text
+          key={i}
+          style={[
+            names.map((name) => STYLES[name]),
+            names.includes('code') && { backgroundColor: inset },
+          ]}
+        >
+          {isolate(
+            user ? `@${getName(user)}` : text,
+            isIsolated && i === 0,
+            isIsolated && i === pieces.length - 1,
+          )}
+        </Text>
+      ))}
+    </Text>
+  );
 }
+
+const styles = StyleSheet.create({
+  code: { ...MONOSPACE, marginVertical: 4, padding: 8, borderRadius: 8, writingDirection: 'ltr' },
+  quote: { paddingStart: 8, borderStartWidth: 3 },
+  link: { textDecorationLine: 'underline' },
+  mention: { fontWeight: '600' },
+  // A right-to-left layout swaps the meanings of `left` and `right`.
+  rightToLeft: { writingDirection: 'rtl', textAlign: I18nManager.isRTL ? 'left' : 'right' },
+});

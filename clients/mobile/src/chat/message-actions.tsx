@@ -1,57 +1,80 @@
 /** The sheet that opens on a long press. */
 import type { Conversation, MessageRow } from '@parley/sdk';
-import { useClient, useInfo, useStore } from '@parley/sdk/react';
-import { Pressable, View } from 'react-native';
-import { Button, Label } from '../ui/controls.tsx';
-import { Sheet } from '../ui/screen.tsx';
-import { useColors } from '../ui/theme.ts';
-import { summarizeRow } from './content.ts';
+import { getDeleteScopes, isEditable, startEdit, useHasFeature } from '@parley/sdk/internal';
+import { useInfo } from '@parley/sdk/react';
+import { setStringAsync } from 'expo-clipboard';
+import { useState } from 'react';
+import { Pressable, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
+import { ShareRows } from '../media/share-rows.tsx';
+import { useRoutes } from '../routes.ts';
+import { Label } from '../ui/controls.tsx';
+import { describeError } from '../ui/errors.ts';
+import { Row } from '../ui/rows.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { useColors } from '../ui/theme.ts';
+import { showToast } from '../ui/toast.tsx';
+import { getBubbleText } from './content.ts';
 
 const REACTIONS = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
-export function MessageActions({
-  conversation,
-  row,
-  onClose,
-}: {
-  conversation: Conversation;
-  row: MessageRow;
-  onClose: () => void;
-}) {
+interface MessageActionsProps {
+  readonly conversation: Conversation;
+  readonly row: MessageRow;
+  readonly onClose: () => void;
+}
+
+export function MessageActions({ conversation, row, onClose }: MessageActionsProps) {
   const colors = useColors();
-  const { canSend, encrypted } = useInfo(conversation);
-  const hasReactions = useStore(useClient().features)?.has('reactions') ?? true;
-  const reply = (): void => {
-    conversation.draft.set({ ...conversation.draft.get(), replyTo: row.key });
+  const navigation = useRoutes();
+  const info = useInfo(conversation);
+  const offers = useHasFeature();
+  const [isDeleting, setDeleting] = useState(false);
+  const { id: conversationId, draft } = conversation;
+  const { key, sequence, pending } = row;
+  const { body } = getBubbleText(row.content ?? {});
+  const root = row.threadRoot ?? sequence ?? 0;
+  const scopes = getDeleteScopes(row, { conversation, offers });
+  const canAnswer = info.canSend && sequence !== undefined;
+  const choose = (action: () => unknown) => (): void => {
     onClose();
+    (async () => action())().catch((error: unknown) => showToast(describeError(error)));
   };
+  const copy = async (): Promise<void> => {
+    if (await setStringAsync(body)) showToast(strings.copied);
+  };
+  // iOS cannot present one sheet while it dismisses another, so the sheet changes its content.
+  if (isDeleting)
+    return (
+      <Sheet title={strings.askDelete} isMenu onClose={onClose}>
+        {scopes.toReversed().map((scope) => (
+          <Row
+            key={scope}
+            icon="trash"
+            kind="danger"
+            title={strings.deleteFor[scope]}
+            detail={strings.deleteForMore[scope]}
+            onPress={choose(() => conversation.remove(key, scope))}
+          />
+        ))}
+      </Sheet>
+    );
   return (
-    <Sheet title={strings.messageActions} onClose={onClose}>
-      <Label selectable color="muted" numberOfLines={4}>
-        {summarizeRow(row)}
-      </Label>
-      {hasReactions && !encrypted && (
-        <View style={{ flexDirection: 'row', justifyContent: 'space-between' }}>
+    <Sheet title={strings.messageActions} isMenu onClose={onClose}>
+      {sequence !== undefined && offers('reactions', info) && (
+        <View style={styles.reactions}>
           {REACTIONS.map((emoji) => {
-            const isMine = row.reactions.some(
-              (reaction) => reaction.emoji === emoji && reaction.me,
-            );
-            const toggle = (): void => {
-              conversation.react(row.key, emoji, !isMine);
-              onClose();
-            };
+            const isMine = row.reactions.some((each) => each.emoji === emoji && each.me);
             return (
               <Pressable
                 key={emoji}
                 role="checkbox"
                 aria-checked={isMine}
-                onPress={toggle}
-                style={{
-                  padding: 7,
-                  borderRadius: 24,
-                  backgroundColor: isMine ? colors.outgoing : colors.field,
-                }}
+                onPress={choose(() => conversation.react(key, emoji, !isMine))}
+                style={[
+                  styles.reaction,
+                  { backgroundColor: isMine ? colors.outgoing : colors.field },
+                ]}
               >
                 <Label size="large" allowFontScaling={false}>
                   {emoji}
@@ -61,7 +84,62 @@ export function MessageActions({
           })}
         </View>
       )}
-      {canSend && !encrypted && <Button label={strings.reply} kind="primary" onPress={reply} />}
+      {canAnswer && draft.get().editOf === undefined && (
+        <Row
+          icon="reply"
+          title={strings.reply}
+          onPress={choose(() => draft.set({ ...draft.get(), replyTo: key }))}
+        />
+      )}
+      {canAnswer && !conversation.threadRoot && root >= info.first && offers('threads', info) && (
+        <Row
+          icon="chat"
+          title={strings.replyInThread}
+          onPress={choose(() => navigation.push('thread', { conversationId, root }))}
+        />
+      )}
+      {body !== '' && <Row icon="copy" title={strings.copyText} onPress={choose(copy)} />}
+      <ShareRows conversation={conversation} row={row} onDone={onClose} />
+      {info.canSend && isEditable(row) && offers('edit', pending ? undefined : info) && (
+        <Row
+          icon="edit"
+          title={strings.edit}
+          onPress={choose(() => startEdit(conversation, row))}
+        />
+      )}
+      {!row.mine && sequence !== undefined && (
+        <Row
+          icon="flag"
+          title={strings.report}
+          onPress={choose(() =>
+            navigation.push('report', {
+              userId: row.sender,
+              message: { conversationId, sequence },
+            }),
+          )}
+        />
+      )}
+      {pending && (
+        <Row
+          icon="close"
+          kind="danger"
+          title={strings.doNotSend}
+          onPress={choose(() => pending.cancel() || showToast(strings.alreadySending))}
+        />
+      )}
+      {scopes.length > 0 && (
+        <Row icon="trash" kind="danger" title={strings.delete} onPress={() => setDeleting(true)} />
+      )}
     </Sheet>
   );
 }
+
+const styles = StyleSheet.create({
+  reactions: {
+    flexDirection: 'row',
+    justifyContent: 'space-between',
+    paddingHorizontal: 20,
+    paddingBottom: 8,
+  },
+  reaction: { padding: 7, borderRadius: 24 },
+});

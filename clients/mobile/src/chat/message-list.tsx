@@ -1,14 +1,17 @@
 /** The scrolling list of messages, which loads history and marks visible messages as read. */
 import type { Conversation, MessageRow, Row, Timeline, TimelineState } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
-import { useCallback, useEffect, useMemo, useState } from 'react';
-import { FlatList, View } from 'react-native';
-import { useSession } from '../account/session-context.ts';
+import { appendPreviews } from '@parley/sdk/internal';
+import { useMe, useStore } from '@parley/sdk/react';
+import { AndroidHaptics, impactAsync, performAndroidHapticsAsync } from 'expo-haptics';
+import { memo, useCallback, useEffect, useMemo, useState } from 'react';
+import { FlatList, Keyboard, Platform, View } from 'react-native';
+import { KeyChangeAdvice } from '../encryption/message-problems.tsx';
 import { Button, IconButton } from '../ui/controls.tsx';
 import { EmptyState, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { formatDay, isSameDay } from '../ui/time.ts';
-import { Bubble } from './bubble.tsx';
+import { Bubble, WaitingBubble } from './bubble.tsx';
+import { isPreview } from './content.ts';
 import { MessageActions } from './message-actions.tsx';
 import { Line, ServiceLine } from './service-line.tsx';
 import { type Jump, useScroll } from './use-scroll.ts';
@@ -18,10 +21,15 @@ interface MessageListProps {
   readonly conversation: Conversation;
   readonly timeline: Timeline;
   readonly jump: Jump;
-  readonly onJump: (to: Jump['to']) => void;
+  /** False while another screen covers the list, or the app is in the background. */
+  readonly isVisible: boolean;
+  /** With the scope `here`, a thread reply does not open its thread. */
+  readonly onJump: (to: Jump['to'], scope?: 'here') => void;
 }
 
-interface ItemProps extends MessageListProps {
+interface ItemProps extends Pick<MessageListProps, 'conversation' | 'jump' | 'onJump'> {
+  readonly isChannel: boolean;
+  readonly plaintextThrough: number;
   readonly row: Row;
   readonly previous: Row | undefined;
   readonly isFirstUnread: boolean;
@@ -33,17 +41,33 @@ const NEAR_END_PIXELS = 80;
 const READ_DELAY_MS = 400;
 const VIEWABILITY = { viewAreaCoveragePercentThreshold: 1 };
 
-export function MessageList(props: MessageListProps) {
-  const { conversation, timeline, jump, onJump } = props;
+export function MessageList({ conversation, timeline, jump, isVisible, onJump }: MessageListProps) {
   const state = useStore(timeline);
-  const rows = useMemo(() => [...state.rows].reverse(), [state.rows]);
+  const { channel: isChannel, plaintextThrough = 0 } = useStore(conversation.info);
+  const previews = useStore(conversation.previews);
+  const { userId } = useMe();
+  const rows = useMemo(() => {
+    const shown = previews.filter(
+      ({ threadRoot }) => state.atEnd && threadRoot === conversation.threadRoot,
+    );
+    return appendPreviews(state.rows, shown, userId).reverse();
+  }, [conversation, state.rows, state.atEnd, previews, userId]);
   const [isScrolledUp, setScrolledUp] = useState(false);
   const [selectedKey, select] = useState<string>();
   const selected = rows.find(
     (row): row is MessageRow => row.key === selectedKey && row.is === 'message' && !row.deleted,
   );
-  const { hasArrived, listProps } = useScroll<Row>(jump, findIndex(state, jump));
-  const onViewableItemsChanged = useReadMarker(conversation, state, hasArrived);
+  const showActions = useCallback((key: string) => {
+    const feedback =
+      Platform.OS === 'android'
+        ? performAndroidHapticsAsync(AndroidHaptics.Long_Press)
+        : impactAsync();
+    feedback.catch(() => undefined);
+    Keyboard.dismiss();
+    select(key);
+  }, []);
+  const { hasArrived, listProps } = useScroll<Row>(jump, findIndex(state, rows, jump));
+  const onViewableItemsChanged = useReadMarker(conversation, state, hasArrived && isVisible);
   // The list reports each edge only once, so the handlers are absent while they could not load anything.
   const canLoad = hasArrived && state.loading === undefined;
   const firstUnread = findRow(state, state.newFrom);
@@ -57,6 +81,7 @@ export function MessageList(props: MessageListProps) {
         data={rows}
         initialNumToRender={20}
         keyboardShouldPersistTaps="handled"
+        keyboardDismissMode={Platform.OS === 'web' ? 'none' : 'on-drag'}
         contentContainerStyle={{ paddingVertical: 8 }}
         maintainVisibleContentPosition={{
           minIndexForVisible: 0,
@@ -69,16 +94,16 @@ export function MessageList(props: MessageListProps) {
         onViewableItemsChanged={onViewableItemsChanged}
         renderItem={({ item, index }) => (
           <Item
-            {...props}
+            {...{ conversation, jump, isChannel, plaintextThrough, onJump }}
             row={item}
             previous={rows[index + 1]}
             isFirstUnread={item === firstUnread}
-            onActions={select}
+            onActions={showActions}
           />
         )}
       />
       {(isScrolledUp || !state.atEnd) && (
-        <View style={{ position: 'absolute', right: 12, bottom: 12 }}>
+        <View style={{ position: 'absolute', end: 12, bottom: 12 }}>
           <IconButton
             icon="down"
             kind="primary"
@@ -105,17 +130,22 @@ function NoMessages({ state, jump }: { state: TimelineState; jump: Jump }) {
   return <EmptyState title={strings.noMessagesYet} text={strings.emptyChatHint} />;
 }
 
-function Item({ conversation, jump, row, previous, isFirstUnread, onJump, onActions }: ItemProps) {
+const Item = memo(function Item(props: ItemProps) {
+  const { conversation, jump, row, previous, isFirstUnread, onJump, onActions } = props;
   const { highlight } = useColors();
   if (row.is === 'hole')
-    return <Button label={strings.loadMoreMessages} onPress={() => onJump(row.before - 1)} />;
+    return (
+      <Button label={strings.loadMoreMessages} onPress={() => onJump(row.before - 1, 'here')} />
+    );
   const isNewDay =
     previous === undefined || previous.is === 'hole' || !isSameDay(previous.timeMs, row.timeMs);
   return (
     <View>
       {isNewDay && <Line text={formatDay(row.timeMs)} />}
       {isFirstUnread && <Line text={strings.newMessages} />}
-      {row.is === 'service' && <ServiceLine row={row} />}
+      {row.is === 'service' && <ServiceLine row={row} isChannel={props.isChannel} />}
+      {row.is === 'service' && <KeyChangeAdvice conversation={conversation} row={row} />}
+      {row.is === 'waiting' && <WaitingBubble conversation={conversation} row={row} />}
       {row.is === 'message' && (
         <View
           {...(row.sequence === jump.to && {
@@ -127,30 +157,40 @@ function Item({ conversation, jump, row, previous, isFirstUnread, onJump, onActi
             conversation={conversation}
             row={row}
             isContinuation={
-              !isNewDay && previous.is === 'message' && previous.sender === row.sender
+              !isNewDay &&
+              previous.is === 'message' &&
+              previous.sender === row.sender &&
+              !previous.thread?.replyCount
             }
+            isPlaintext={(row.sequence ?? Infinity) <= props.plaintextThrough}
             onJump={onJump}
-            onActions={() => onActions(row.key)}
+            onActions={() => row.deleted || isPreview(row) || onActions(row.key)}
           />
         </View>
       )}
+      {row.is === 'message' &&
+        row.sequence !== undefined &&
+        row.sequence === conversation.threadRoot && (
+          <Line text={strings.replies(row.thread?.replyCount ?? 0)} />
+        )}
     </View>
   );
-}
+});
 
 /** Tracks keys and not sequence numbers, because a pending row gets its number while it is visible. */
-function useReadMarker(conversation: Conversation, { rows }: TimelineState, hasArrived: boolean) {
-  const isForeground = useStore(useSession().foreground);
+function useReadMarker(conversation: Conversation, { rows }: TimelineState, isReading: boolean) {
   const [visibleKeys, setVisibleKeys] = useState<readonly string[]>([]);
   const newest = Math.max(
     0,
     ...rows.filter(({ key }) => visibleKeys.includes(key)).map(getSequence),
   );
+  // A visible message becomes unread again when its key arrives.
+  const isUnread = useStore(conversation.info).readThrough < newest;
   useEffect(() => {
-    if (!isForeground || !hasArrived || newest === 0) return undefined;
+    if (!isReading || newest === 0) return undefined;
     const timer = setTimeout(() => conversation.markRead(newest), READ_DELAY_MS);
     return () => clearTimeout(timer);
-  }, [conversation, isForeground, hasArrived, newest]);
+  }, [conversation, isReading, newest, isUnread]);
   return useCallback(
     ({ viewableItems }: { viewableItems: { key: string }[] }) =>
       setVisibleKeys(viewableItems.map(({ key }) => key)),
@@ -159,12 +199,13 @@ function useReadMarker(conversation: Conversation, { rows }: TimelineState, hasA
 }
 
 /** Returns the target's index in the inverted list, or undefined while the target is loading. */
-function findIndex(state: TimelineState, { to }: Jump): number | undefined {
+function findIndex(state: TimelineState, rows: readonly Row[], { to }: Jump): number | undefined {
   if (state.loading === 'jump' || state.rows.length === 0) return undefined;
   if (to === 'latest') return 0;
   const row = findRow(state, to === 'first-unread' ? state.newFrom : to);
-  if (row !== undefined) return state.rows.length - 1 - state.rows.indexOf(row);
-  return to === 'first-unread' ? 0 : undefined;
+  if (row !== undefined) return rows.indexOf(row);
+  // A message that was deleted or has disappeared may have no row.
+  return to === 'first-unread' || (state.atEnd && to <= state.head) ? 0 : undefined;
 }
 
 function findRow({ rows }: TimelineState, sequence: number | undefined): Row | undefined {

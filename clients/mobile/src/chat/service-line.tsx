@@ -1,16 +1,10 @@
 /** Centered lines between messages: dates, and changes to the conversation. */
 import type { ServiceRow } from '@parley/sdk';
-import { useName } from '../account/avatar.tsx';
-import { Label } from '../ui/controls.tsx';
+import { describeServiceRow, getNamedUsers, splitTimer, useUsers } from '@parley/sdk/internal';
+import { useMe } from '@parley/sdk/react';
+import { getName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
-
-const MEMBER_CHANGES = {
-  added: strings.joined,
-  joined: strings.joined,
-  left: strings.left,
-  removed: strings.left,
-  role: strings.roleChanged,
-};
+import { Label } from '../ui/controls.tsx';
 
 export function Line({ text }: { text: string }) {
   return (
@@ -20,23 +14,13 @@ export function Line({ text }: { text: string }) {
   );
 }
 
-export function ServiceLine({ row }: { row: ServiceRow }) {
-  const name = useName(
-    row.member?.userIds?.[0] ?? row.created?.by ?? row.timer?.by ?? row.encryptedBy,
-  );
-  return <Line text={describeChange(row, name)} />;
-}
-
-function describeChange(
-  { created, member, timer, encryptedBy, update }: ServiceRow,
-  name: string,
-): string {
-  if (created) return strings.started(name);
-  if (encryptedBy) return strings.turnedOnEncryption(name);
-  if (timer) return strings.timerChanged(name, timer.durationMs > 0);
-  if (member?.change) {
-    const others = (member.userIds?.length ?? 1) - 1;
-    return MEMBER_CHANGES[member.change](name, others);
-  }
-  return update?.name ? strings.renamed(update.name) : strings.theConversationWasUpdated;
+export function ServiceLine({ row, isChannel }: { row: ServiceRow; isChannel: boolean }) {
+  const me = useMe().userId;
+  const ids = getNamedUsers(row);
+  const users = useUsers(ids);
+  const nameOf = (id: string): string =>
+    id === me ? strings.you : getName(users[ids.indexOf(id)]);
+  const formatTimer = (durationMs: number): string =>
+    strings.timerLength(...splitTimer(durationMs));
+  return <Line text={describeServiceRow(row, { strings, nameOf, formatTimer }, isChannel)} />;
 }

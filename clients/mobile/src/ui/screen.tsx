@@ -4,6 +4,7 @@ import type { ReactNode } from 'react';
 import {
   ActivityIndicator,
   KeyboardAvoidingView,
+  Pressable,
   ScrollView,
   StyleSheet,
   View,
@@ -18,6 +19,8 @@ interface HeaderProps {
   readonly subtitle?: string;
   readonly avatar?: ReactNode;
   readonly onBack?: () => void;
+  /** Makes the avatar and the title a button. */
+  readonly onPress?: () => void;
   readonly children?: ReactNode;
 }
 
@@ -32,24 +35,32 @@ export function Screen({ children }: { children: ReactNode }) {
   );
 }
 
-export function Header({ title, subtitle = '', avatar, onBack, children }: HeaderProps) {
+export function Header({ title, subtitle = '', avatar, onBack, onPress, children }: HeaderProps) {
   const { phase, slow, saved, unavailable } = useConnection();
+  const Title = onPress ? Pressable : View;
   const isDisconnected = phase === 'offline' || (phase === 'connecting' && slow);
   return (
     <>
       <View style={[styles.header, { borderColor: useColors().border }]}>
         {onBack && <IconButton icon="back" label={strings.back} onPress={onBack} />}
-        {avatar}
-        <View style={{ flex: 1, paddingHorizontal: 10 }}>
-          <Label role="heading" aria-level={1} size={onBack ? 'title' : 'large'} numberOfLines={1}>
-            {title}
-          </Label>
-          {subtitle !== '' && (
-            <Label size="small" color="muted" numberOfLines={1}>
-              {subtitle}
+        <Title {...(onPress && { role: 'button', onPress })} style={styles.title}>
+          {avatar}
+          <View style={{ flex: 1, paddingHorizontal: 10 }}>
+            <Label
+              role="heading"
+              aria-level={1}
+              size={onBack ? 'title' : 'large'}
+              numberOfLines={1}
+            >
+              {title}
             </Label>
-          )}
-        </View>
+            {subtitle !== '' && (
+              <Label size="small" color="muted" numberOfLines={1}>
+                {subtitle}
+              </Label>
+            )}
+          </View>
+        </Title>
         {children}
       </View>
       {isDisconnected && <Banner text={strings.offline} />}
@@ -92,6 +103,14 @@ export function EmptyState({
   );
 }
 
+export function Note({ text }: { text: string }) {
+  return text === '' ? null : (
+    <Label size="small" color="muted" style={{ padding: 20, textAlign: 'center' }}>
+      {text}
+    </Label>
+  );
+}
+
 export function Spinner() {
   return (
     <ActivityIndicator
@@ -127,6 +146,7 @@ const styles = StyleSheet.create({
     paddingHorizontal: 6,
     borderBottomWidth: StyleSheet.hairlineWidth,
   },
+  title: { flex: 1, flexDirection: 'row', alignItems: 'center', minHeight: 44 },
   banner: { padding: 8, textAlign: 'center' },
   empty: { flex: 1, alignItems: 'center', justifyContent: 'center', padding: 32, gap: 8 },
   form: { padding: 20, gap: 16, width: '100%', maxWidth: 520, alignSelf: 'center' },

@@ -19,3 +19,8 @@ export function formatDay(timeMs: number): string {
 export function isSameDay(aMs: number, bMs: number): boolean {
   return new Date(aMs).toDateString() === new Date(bMs).toDateString();
 }
+
+/** Returns the time if it is today, and otherwise the day. */
+export function formatShort(timeMs: number): string {
+  return isSameDay(timeMs, Date.now()) ? formatTime(timeMs) : formatDay(timeMs);
+}
