@@ -45,3 +45,4 @@ export * from './ui/use-member-search.ts';
 export * from './ui/qr-path.ts';
 export * from './ui/announcer.ts';
 export * from './ui/use-users.ts';
+export * from './ui/linked-devices.ts';

@@ -2,8 +2,8 @@
 import type { Info, LinkCard, MessageRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
-import { useHasFeature } from '../chat/use-feature.ts';
-import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
+import { useHasFeature } from '@parley/sdk/internal';
+import { isKnownPlaintext } from '@parley/sdk/internal';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { findLinks, type LinkFinder } from '@parley/sdk/markup';
 import { useShortLinks } from '../timeline/use-short-links.ts';

@@ -8,7 +8,7 @@ import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { wouldStartPlaintext } from '../encryption/plaintext-status.ts';
+import { wouldStartPlaintext } from '@parley/sdk/internal';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useDelay } from '../ui/use-delay.ts';

@@ -1,6 +1,6 @@
 /** Links a new device from an existing one, either by scanning a QR code on one of the devices or by typing a code. */
-import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { useWaitingDevice } from '@parley/sdk/internal';
+import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
@@ -12,9 +12,6 @@ import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
-import { findWaitingDevices } from './waiting-devices.ts';
-
-const POLL_MS = 2_000;
 
 export interface ApproveSheetProps {
   /** The code from the new device's QR code if the user scanned it, otherwise the device's name. */
@@ -137,31 +134,10 @@ interface DeviceWithCode {
   readonly problem?: string;
 }
 
-/** Polls until one of the user's devices is waiting with this code. */
 function useDeviceWithCode(code: string): DeviceWithCode {
-  const client = useClient();
-  const endToEnd = useEndToEnd();
-  const [found, setFound] = useState<DeviceWithCode & { readonly code?: string }>({});
-  useEffect(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let isOver = false;
-    const poll = async (): Promise<void> => {
-      const result = await findWaitingDevices(client, endToEnd, code).then(
-        ([device]): DeviceWithCode =>
-          device === undefined
-            ? { problem: strings.noWaitingDevice }
-            : { name: device.name || strings.aDevice },
-        (error: unknown): DeviceWithCode => ({ problem: describeError(error) }),
-      );
-      if (isOver) return;
-      setFound({ ...result, code });
-      if (result.name === undefined) timer = setTimeout(() => void poll(), POLL_MS);
-    };
-    void poll();
-    return () => {
-      isOver = true;
-      clearTimeout(timer);
-    };
-  }, [client, endToEnd, code]);
-  return found.code === code ? found : {};
+  const poll = useWaitingDevice(useEndToEnd(), code);
+  if (poll === undefined) return {};
+  if ('error' in poll) return { problem: describeError(poll.error) };
+  if (poll.value === undefined) return { problem: strings.noWaitingDevice };
+  return { name: poll.value.name || strings.aDevice };
 }

@@ -2,13 +2,13 @@
  * The encryption sheets, which can be opened from several parts of the page. If this device is locked and the user has
  * encrypted chats, the unlock sheet opens automatically until the user dismisses it.
  */
+import { isRotationPending, rotateKeys } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/web-screens.tsx';
 import { useRoute } from '../chat/route.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
-import { rotateKeys, isRotationPending } from './key-rotation.ts';
 import { takeDeviceLink } from './link-url.ts';
 import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
 import {
@@ -111,7 +111,8 @@ function usePendingRotation(): void {
   const { phase } = useEncryption();
   const { userId } = useMe();
   useEffect(() => {
-    if (endToEnd === undefined || phase !== 'ready' || !isRotationPending(userId)) return;
-    rotateKeys(endToEnd, userId).catch(() => undefined);
+    if (endToEnd === undefined || phase !== 'ready' || !isRotationPending(localStorage, userId))
+      return;
+    rotateKeys(endToEnd, localStorage, userId).catch(() => undefined);
   }, [endToEnd, phase, userId]);
 }

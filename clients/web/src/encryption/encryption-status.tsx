@@ -6,10 +6,7 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { EnableEncryption } from './enable-encryption.tsx';
-import {
-  isKnownPlaintext,
-  wouldStartPlaintext,
-} from '@parley/react/internal/encryption/plaintext-status.ts';
+import { isKnownPlaintext, wouldStartPlaintext } from '@parley/sdk/internal';
 import { SafetyNumber } from './safety-number.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 

@@ -2,6 +2,7 @@
  * Displays a number or code for users to compare or type. The characters are grouped and laid out the same way on every
  * screen.
  */
+import { splitIntoGroups } from '@parley/sdk/internal';
 import type { ReactNode } from 'react';
 
 interface GroupedCodeProps {
@@ -20,8 +21,4 @@ export function GroupedCode({ text, size, columns }: GroupedCodeProps): ReactNod
       ))}
     </p>
   );
-}
-
-export function splitIntoGroups(text: string, size: number): string[] {
-  return text.replaceAll(/[^\dA-Za-z]/g, '').match(new RegExp(`.{1,${size}}`, 'g')) ?? [];
 }

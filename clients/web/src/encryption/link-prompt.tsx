@@ -8,7 +8,7 @@ import {
   useEncryption,
 } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
-import { findWaitingDevices, type WaitingDevice } from './waiting-devices.ts';
+import { findWaitingDevices, type WaitingDevice } from '@parley/sdk/internal';
 
 /**
  * The server does not push link requests, so this device checks for them when the user becomes active again. Idle tabs

@@ -2,6 +2,7 @@
  * Creates a recovery key and shows it only once. The key lets the user restore their encrypted messages if they lose
  * all of their devices.
  */
+import { splitIntoGroups } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useEffectEvent } from '@parley/react/internal/ui/use-effect-event.ts';
@@ -9,7 +10,7 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { saveBlob } from '@parley/react/internal/media/save.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
-import { GroupedCode, splitIntoGroups } from './grouped-code.tsx';
+import { GroupedCode } from './grouped-code.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';

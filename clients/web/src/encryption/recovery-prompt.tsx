@@ -4,7 +4,7 @@
  */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { useConversationSearch } from '../list/user-search.ts';
+import { useConversationSearch } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';

@@ -2,7 +2,7 @@
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { rotateKeys, type RemovedDevices } from './key-rotation.ts';
+import { type RemovedDevices, rotateKeys } from '@parley/sdk/internal';
 import {
   EncryptionContext,
   useEncryption,
@@ -33,7 +33,7 @@ export function useKeyRotation(): [
     const wasReady = phase === 'ready';
     setRotation({ removed, wasReady });
     // This fails on a locked device, but records the removed devices and leaves the rotation pending.
-    run(() => rotateKeys(endToEnd, userId, removed), removed);
+    run(() => rotateKeys(endToEnd, localStorage, userId, removed), removed);
   };
   const isCodeMissing =
     rotation?.wasReady === true && !isBusy && !error && recoveryProblem === 'invalidated';

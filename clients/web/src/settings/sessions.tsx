@@ -1,5 +1,5 @@
 /** Lists the user's sessions, and signs out one device or all other devices. */
-import type { Devices, EndToEnd, Session } from '@parley/sdk';
+import type { Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useContext } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
@@ -12,7 +12,7 @@ import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { strings } from '../i18n/strings.ts';
-import { revokeSessions, removeDevices, withKeyHolders } from './revoke-sessions.ts';
+import { listSessions, removeDevices, revokeSessions } from '@parley/sdk/internal';
 
 export function Sessions(): ReactNode {
   const client = useClient();
@@ -62,15 +62,6 @@ export function Sessions(): ReactNode {
       )}
     </>
   );
-}
-
-async function listSessions(
-  devices: Devices,
-  endToEnd: EndToEnd | undefined,
-): Promise<readonly Session[]> {
-  const sessions = await devices.sessions();
-  const holders = (await endToEnd?.keyHolders()) ?? [];
-  return withKeyHolders(sessions, holders, holders.length > 0 ? await devices.list() : []);
 }
 
 function SessionItem({ session, revoke }: { session: Session; revoke: () => void }): ReactNode {

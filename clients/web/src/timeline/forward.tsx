@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { isKnownPlaintext } from '@parley/react/internal/encryption/plaintext-status.ts';
+import { isKnownPlaintext } from '@parley/sdk/internal';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { SearchResults } from '../list/search-results.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';

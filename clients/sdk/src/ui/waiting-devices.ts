@@ -1,5 +1,6 @@
 /** Finds the user's signed-in devices that are waiting to be linked. */
-import type { Client, EndToEnd } from '@parley/sdk';
+import type { Client } from '../client-interface.ts';
+import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
 
 export interface WaitingDevice {
   readonly deviceId: string;

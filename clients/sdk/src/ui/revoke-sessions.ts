@@ -1,6 +1,7 @@
 /** Signs devices out. */
-import type { Device, Devices, Session } from '@parley/sdk';
-import { getReason } from '@parley/react/internal/text/reason-text.ts';
+import type { Devices } from '../account-interface.ts';
+import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
+import type { Device, Session } from '../protocol/contract.ts';
 
 interface RevokeOptions {
   readonly devices: Devices;
@@ -39,8 +40,17 @@ async function removeDevice(devices: Devices, id: string): Promise<void> {
   try {
     await devices.remove(id);
   } catch (error) {
-    if (getReason(error) !== 'DEVICE_UNKNOWN') throw error;
+    if ((error as { reason?: unknown }).reason !== 'DEVICE_UNKNOWN') throw error;
   }
+}
+
+export async function listSessions(
+  devices: Devices,
+  endToEnd: EndToEnd | undefined,
+): Promise<readonly Session[]> {
+  const sessions = await devices.sessions();
+  const holders = (await endToEnd?.keyHolders()) ?? [];
+  return withKeyHolders(sessions, holders, holders.length > 0 ? await devices.list() : []);
 }
 
 /** Adds an entry (with no session ID) for each device that holds keys but is not signed in. */

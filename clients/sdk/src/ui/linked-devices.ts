@@ -1,5 +1,6 @@
 /** Checks whether the user has another device that could be used to link this one. */
-import type { Devices, EndToEnd } from '@parley/sdk';
+import type { Devices } from '../account-interface.ts';
+import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
 
 /** A device without a session does not count, because signing out on a device deletes its keys. */
 export async function hasOtherLinkedDevice(

@@ -2,7 +2,8 @@
  * Determines whether the server will be able to read the next message in a conversation. For a new direct conversation,
  * this is not decided until the first message is sent.
  */
-import type { EncryptionState, Info } from '@parley/sdk';
+import type { Info } from '../conversation-interface.ts';
+import type { EncryptionState } from '../e2ee/e2ee-interface.ts';
 
 type EncryptionInfo = Pick<Info, 'kind' | 'encrypted' | 'onServer' | 'plainBecause'>;
 

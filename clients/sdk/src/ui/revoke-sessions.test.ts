@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Devices, Session } from '@parley/sdk';
 import { describe, it } from 'mocha';
+import type { Devices } from '../account-interface.ts';
+import type { Session } from '../protocol/contract.ts';
 import { removeDevices, withKeyHolders } from './revoke-sessions.ts';
 
 const session = (sessionId: string, deviceId: string, current = false): Session => ({
