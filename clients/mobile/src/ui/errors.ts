@@ -8,6 +8,9 @@ export function describeReason(reason: Reason, detail: string = reason): string 
 }
 
 export function describeError(error: unknown): string {
+  const cause = error instanceof ClientError && error.metadata['cause'];
+  if (cause === 'crypto_self_test') return strings.selfTestFailed;
+  if (cause === 'secure_storage') return strings.secureStorageFailed;
   if (error instanceof ClientError) return describeReason(error.reason, error.message);
   return error instanceof Error ? error.message : String(error);
 }

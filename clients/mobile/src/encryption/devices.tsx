@@ -1,0 +1,108 @@
+/** Lists the account's devices. Removing one signs it out and changes the keys. */
+import type { Session } from '@parley/sdk';
+import {
+  isRotationPending,
+  listSessions,
+  removeDevices,
+  rotateKeys,
+  usePreferences,
+} from '@parley/sdk/internal';
+import { useClient, useMe } from '@parley/sdk/react';
+import { useIsFocused } from '@react-navigation/native';
+import { useCallback, useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { Button, IconButton, Label } from '../ui/controls.tsx';
+import { Row } from '../ui/rows.tsx';
+import { ErrorText } from '../ui/screen.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { showToast } from '../ui/toast.tsx';
+import { useRequest } from '../ui/use-request.ts';
+import { useEndToEnd, useKeyAction } from './use-encryption.ts';
+
+export function Devices() {
+  const { devices } = useClient();
+  const endToEnd = useEndToEnd();
+  const { userId } = useMe();
+  const preferences = usePreferences();
+  const load = useCallback(async () => {
+    const [sessions, holders, waiting] = await Promise.all([
+      listSessions(devices, endToEnd),
+      endToEnd.keyHolders(),
+      endToEnd.waitingDevices(),
+    ]);
+    return { sessions, linked: holders.filter((id) => !waiting.includes(id)) };
+  }, [devices, endToEnd]);
+  const { value, errorText, reload } = useRequest(useIsFocused() ? load : undefined);
+  const { sessions = [], linked = [] } = value ?? {};
+  const [chosen, setChosen] = useState<Session>();
+  const { run, isBusy, error } = useKeyAction();
+  if (preferences === undefined) return null;
+
+  const rotate = async (removed: readonly string[]): Promise<void> => {
+    await rotateKeys(endToEnd, preferences, userId, removed).finally(reload);
+    showToast(strings.keysChanged);
+  };
+  const remove = async (session: Session): Promise<void> => {
+    const removed = await removeDevices({ devices, sessions, ended: [session] });
+    setChosen(undefined);
+    await (removed.length === 0 ? reload() : rotate(removed));
+  };
+  const describe = ({ current, sessionId, deviceId }: Session): string => {
+    if (current) return strings.thisDevice;
+    if (sessionId === '') return strings.signedOutWithKeys;
+    return linked.includes(deviceId) ? strings.deviceLinked : strings.deviceNotLinked;
+  };
+  return (
+    <>
+      {sessions.map((session) => (
+        <Row
+          key={session.sessionId || session.deviceId}
+          icon="device"
+          title={getDeviceName(session)}
+          detail={describe(session)}
+          end={
+            !session.current &&
+            !isBusy && (
+              <IconButton
+                icon="trash"
+                label={strings.removeKeyHolderNamed(getDeviceName(session))}
+                onPress={() => setChosen(session)}
+              />
+            )
+          }
+        />
+      ))}
+      {value === undefined && errorText === undefined && <Row title={strings.loading} />}
+      {errorText && (
+        <Row kind="danger" title={errorText} detail={strings.tryAgain} onPress={reload} />
+      )}
+      {isRotationPending(preferences, userId) && (
+        <Row
+          icon="alert"
+          title={isBusy ? strings.changingKeys : strings.keysNotChanged}
+          detail={isBusy ? undefined : (error ?? strings.tryAgain)}
+          onPress={isBusy ? undefined : () => run(() => rotate([]))}
+        />
+      )}
+      {chosen && (
+        <Sheet
+          title={strings.askRemoveDevice(getDeviceName(chosen))}
+          onClose={() => setChosen(undefined)}
+        >
+          <Label color="muted">{strings.askRemoveDeviceMore}</Label>
+          <ErrorText text={error} />
+          <Button
+            label={strings.removeDevice}
+            kind="danger"
+            isBusy={isBusy}
+            onPress={() => run(() => remove(chosen))}
+          />
+        </Sheet>
+      )}
+    </>
+  );
+}
+
+function getDeviceName({ deviceName, platform }: Session): string {
+  return deviceName || platform || strings.aDevice;
+}

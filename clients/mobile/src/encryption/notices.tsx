@@ -1,0 +1,155 @@
+/** The prompts in the chat list and in a chat that keep encryption from weakening unnoticed. */
+import type { Conversation } from '@parley/sdk';
+import {
+  findWaitingDevices,
+  isRotationPending,
+  rotateKeys,
+  usePolling,
+  usePreferences,
+  useUnlockIfUnused,
+  wouldStartPlaintext,
+} from '@parley/sdk/internal';
+import { useClient, useConnection, useInfo, useMe, useStore } from '@parley/sdk/react';
+import { useIsFocused } from '@react-navigation/native';
+import { type ReactNode, useCallback, useEffect } from 'react';
+import { StyleSheet, View } from 'react-native';
+import { useName } from '../account/avatar.tsx';
+import { useSession } from '../account/session-context.ts';
+import { strings } from '../i18n/strings.ts';
+import { useRoutes } from '../routes.ts';
+import { Button, IconButton, Label } from '../ui/controls.tsx';
+import { describeReason } from '../ui/errors.ts';
+import { useColors } from '../ui/theme.ts';
+import { explainPlaintext } from './rows.tsx';
+import { useEncryption, useHasEncryptedChats } from './use-encryption.ts';
+
+/** The server does not push link requests. The check is faster while the prompt is visible, so that it leaves promptly. */
+const LINK_CHECK_MS = { hidden: 30_000, shown: 3_000 };
+const DISMISSED_MAX = 200;
+
+const STEPS = { unlock: strings.unlock, link: strings.reviewDevice, recovery: strings.makeCode };
+
+export function AccountNotice() {
+  const { phase, hasRecovery, recoveryProblem } = useEncryption();
+  const hasChats = useHasEncryptedChats();
+  const [isDismissed, dismiss] = useDismissals();
+  const device = useLinkRequests().find(({ deviceId }) => !isDismissed(deviceId));
+  usePendingRotation();
+  if (phase === 'locked' && hasChats) return <Notice text={strings.unlockWhy} step="unlock" />;
+  if (phase !== 'ready') return null;
+  const onIgnore = (): void => dismiss(device?.deviceId ?? 'recovery');
+  return (
+    <>
+      {device && (
+        <Notice text={strings.deviceWantsLink(device.name)} step="link" onDismiss={onIgnore} />
+      )}
+      {recoveryProblem === 'invalidated' && (
+        <Notice text={`${strings.codeEnded} ${strings.codeEndedMore}`} step="recovery" />
+      )}
+      {!device && !recoveryProblem && !hasRecovery && hasChats && !isDismissed('recovery') && (
+        <Notice text={strings.askRecovery} step="recovery" onDismiss={onIgnore} />
+      )}
+    </>
+  );
+}
+
+/** On a server that encrypts new DMs, explains why this DM waits, or has no encryption. */
+export function ChatNotice({ conversation }: { conversation: Conversation }) {
+  const info = useInfo(conversation);
+  const { phase } = useEncryption();
+  const { e2ee } = useSession();
+  const name = useName(info.peer);
+  const [isDismissed, dismiss] = useDismissals();
+  const isAutomatic = useStore(useClient().features)?.has('encryption') === true;
+  const isPlain = isAutomatic && info.kind === 'direct' && !info.encrypted;
+  const needsKeys = isPlain && !info.onServer && !info.plainBecause && phase === 'locked';
+  const isUnlocking = useUnlockIfUnused(needsKeys ? e2ee : undefined);
+  if (info.failed === 'KEYS_EXHAUSTED') return <Notice text={describeReason(info.failed)} />;
+  if (needsKeys && !isUnlocking) return <Notice text={strings.linkToStart} step="unlock" />;
+  if (!isPlain || (info.plainBecause ?? 'optional') === 'optional') return null;
+  if (wouldStartPlaintext(info)) return <Notice text={explainPlaintext(info, name)} />;
+  return isDismissed(info.id) ? null : (
+    <Notice text={strings.startedUnencrypted} onDismiss={() => dismiss(info.id)} />
+  );
+}
+
+/** The chat stays usable, because its unencrypted history is readable and replies wait for the keys. */
+export function ChatGate(props: { conversation: Conversation; children: ReactNode }) {
+  const { encrypted } = useInfo(props.conversation);
+  const { phase } = useEncryption();
+  return (
+    <>
+      {encrypted && phase === 'locked' && <Notice text={strings.lockedHere} step="unlock" />}
+      {encrypted && phase === 'off' && <Notice text={strings.cannotReadEncrypted} />}
+      {props.children}
+    </>
+  );
+}
+
+function Notice(props: { text: string; step?: keyof typeof STEPS; onDismiss?: () => void }) {
+  const { text, step, onDismiss } = props;
+  const navigation = useRoutes();
+  return (
+    <View style={[styles.notice, { backgroundColor: useColors().highlight }]}>
+      <Label role="alert" size="small" color="warning" style={styles.text}>
+        {text}
+      </Label>
+      {step && (
+        <Button label={STEPS[step]} onPress={() => navigation.navigate('encryption', { step })} />
+      )}
+      {onDismiss && <IconButton icon="close" label={strings.dismiss} onPress={onDismiss} />}
+    </View>
+  );
+}
+
+/** Everything counts as dismissed until the list is loaded, so that no dismissed prompt flashes. */
+function useDismissals(): [isDismissed: (id: string) => boolean, dismiss: (id: string) => void] {
+  const preferences = usePreferences();
+  const ids = preferences?.getItem('dismissed')?.split(' ') ?? [];
+  return [
+    (id) => preferences === undefined || ids.includes(id),
+    (id) => preferences?.setItem('dismissed', [...ids, id].slice(-DISMISSED_MAX).join(' ')),
+  ];
+}
+
+function useLinkRequests() {
+  const { client, e2ee, foreground } = useSession();
+  const [isDismissed] = useDismissals();
+  const conditions = [
+    useStore(foreground),
+    useIsFocused(),
+    useEncryption().phase === 'ready',
+    useConnection().phase === 'live',
+  ];
+  const load = useCallback(async () => e2ee && findWaitingDevices(client, e2ee), [client, e2ee]);
+  const poll = usePolling(conditions.every(Boolean) ? load : undefined, (devices) =>
+    devices?.some(({ deviceId }) => !isDismissed(deviceId))
+      ? LINK_CHECK_MS.shown
+      : LINK_CHECK_MS.hidden,
+  );
+  return poll?.value ?? [];
+}
+
+/** Resumes an interrupted key rotation after a restart or a reconnection. */
+function usePendingRotation(): void {
+  const { e2ee } = useSession();
+  const { userId } = useMe();
+  const preferences = usePreferences();
+  const conditions = [useEncryption().phase === 'ready', useConnection().phase === 'live'];
+  const isReady = conditions.every(Boolean) && preferences !== undefined;
+  useEffect(() => {
+    if (isReady && e2ee && isRotationPending(preferences, userId))
+      rotateKeys(e2ee, preferences, userId).catch(() => undefined);
+  }, [isReady]);
+}
+
+const styles = StyleSheet.create({
+  notice: {
+    flexDirection: 'row',
+    flexWrap: 'wrap',
+    alignItems: 'center',
+    justifyContent: 'flex-end',
+    paddingStart: 16,
+  },
+  text: { flexGrow: 1, flexShrink: 1, flexBasis: 150, paddingVertical: 10, paddingEnd: 8 },
+});

@@ -1,0 +1,66 @@
+/** Creates a recovery key and shows it once. */
+import { useMe } from '@parley/sdk/react';
+import { type NavigationAction, usePreventRemove } from '@react-navigation/native';
+import { useState } from 'react';
+import { Share } from 'react-native';
+import { useSession } from '../account/session-context.ts';
+import { strings } from '../i18n/strings.ts';
+import { useRoutes } from '../routes.ts';
+import { Button, Label } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { ErrorText, Form } from '../ui/screen.tsx';
+import { Confirm } from '../ui/sheet.tsx';
+import { CopyButton, GroupedCode } from './codes.tsx';
+import { useEncryption, useEndToEnd, useKeyAction } from './use-encryption.ts';
+
+export function RecoveryKey() {
+  const endToEnd = useEndToEnd();
+  const navigation = useRoutes();
+  const { hasRecovery } = useEncryption();
+  const owner = strings.recoveryOf(useMe().username ?? '', new URL(useSession().url).host);
+  const [code, setCode] = useState<string>();
+  const [leaving, setLeaving] = useState<NavigationAction>();
+  const create = useKeyAction();
+  const share = useAction();
+  // The previous key stops working at once, and the new key is never shown again.
+  usePreventRemove(create.isBusy || code !== undefined, ({ data }) => setLeaving(data.action));
+  const message = [owner, code, strings.recoveryUse].join('\n\n');
+  return (
+    <Form>
+      {code === undefined ? (
+        <>
+          <Label>{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</Label>
+          <ErrorText text={create.error} />
+          <Button
+            label={hasRecovery ? strings.makeNewCode : strings.makeRecoveryCode}
+            kind="primary"
+            isBusy={create.isBusy}
+            onPress={() => create.run(() => endToEnd.newRecoveryCode().then(setCode))}
+          />
+        </>
+      ) : (
+        <>
+          <Label>{strings.recoveryOnce}</Label>
+          <GroupedCode text={code} size={4} columns={3} />
+          <CopyButton label={strings.copy} text={code} />
+          <Button
+            label={strings.saveRecoveryKey}
+            onPress={() => share.run(() => Share.share({ message }))}
+          />
+          <ErrorText text={share.error} />
+          <Button label={strings.done} kind="primary" onPress={navigation.goBack} />
+        </>
+      )}
+      {leaving && (
+        <Confirm
+          title={code ? strings.askKeySaved : strings.askLeaveKey}
+          text={code ? strings.askKeySavedMore : strings.askLeaveKeyMore}
+          label={code ? strings.keySaved : strings.continue}
+          kind={code ? 'primary' : 'danger'}
+          onConfirm={() => navigation.dispatch(leaving)}
+          onClose={() => setLeaving(undefined)}
+        />
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,112 @@
+/** Gives this device the account's keys: from another device, from the recovery key, or by creating new keys. */
+import { buildDeviceLink, parseDeviceLink, useHasOtherLinkedDevice } from '@parley/sdk/internal';
+import { useCallback, useState } from 'react';
+import { useSession } from '../account/session-context.ts';
+import { strings } from '../i18n/strings.ts';
+import { Button, Label } from '../ui/controls.tsx';
+import { QrCode } from '../ui/qr-code.tsx';
+import { ErrorText, Form } from '../ui/screen.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { useRequest } from '../ui/use-request.ts';
+import { CodeForm, CopyButton, GroupedCode, ScanButton } from './codes.tsx';
+import { useEncryption, useEndToEnd, useKeyAction } from './use-encryption.ts';
+
+export function Unlock() {
+  const endToEnd = useEndToEnd();
+  const { hasRecovery, recoveryProblem } = useEncryption();
+  const isOnlyDevice = useHasOtherLinkedDevice(endToEnd) === false;
+  const [sheet, setSheet] = useState<'recovery' | 'reset'>();
+  const close = (): void => setSheet(undefined);
+  const reset = useKeyAction();
+  return (
+    <Form>
+      <Label>{strings.unlockWhy}</Label>
+      {isOnlyDevice ? <Label color="muted">{strings.noLinkedDevice}</Label> : <LinkThisDevice />}
+      {recoveryProblem === 'invalidated' && <ErrorText text={strings.codeEnded} />}
+      {isOnlyDevice && !hasRecovery && <Label color="muted">{strings.resetWithoutCode}</Label>}
+      {hasRecovery && (
+        <Button
+          label={strings.useRecoveryCode}
+          kind={isOnlyDevice ? 'primary' : undefined}
+          onPress={() => setSheet('recovery')}
+        />
+      )}
+      <Button label={strings.beginAnew} kind="danger" onPress={() => setSheet('reset')} />
+      {sheet === 'recovery' && (
+        <Sheet title={strings.useRecoveryCode} onClose={close}>
+          <CodeForm
+            label={strings.recoveryKey}
+            note={strings.recoveryCodeHint}
+            submit={strings.unlock}
+            wrong={strings.wrongRecoveryCode}
+            onSubmit={(code) => endToEnd.recover(code)}
+          />
+        </Sheet>
+      )}
+      {sheet === 'reset' && (
+        <Sheet title={strings.askBeginAnew} onClose={close}>
+          <Label color="muted">{strings.askBeginAnewMore}</Label>
+          <ErrorText text={reset.error} />
+          <Button
+            label={strings.resetKeys}
+            kind="danger"
+            isBusy={reset.isBusy}
+            onPress={() => reset.run(() => endToEnd.beginAnew())}
+          />
+        </Sheet>
+      )}
+    </Form>
+  );
+}
+
+function LinkThisDevice() {
+  const endToEnd = useEndToEnd();
+  const { url } = useSession();
+  const [scan, setScan] = useState<{ code?: string; isConfirmed?: boolean; problem?: string }>({});
+  const scanned = scan.isConfirmed ? scan.code : undefined;
+  const link = useRequest(useCallback(() => endToEnd.link(scanned), [endToEnd, scanned]));
+  const { code, linked } = link.value ?? {};
+  const approval = useRequest(useCallback(async () => linked, [linked]));
+  const problem = link.errorText ?? (approval.isCurrent ? approval.errorText : undefined);
+  const accept = (text: string): void => {
+    const found = parseDeviceLink(text);
+    setScan(found?.action === 'link' ? { code: found.code } : { problem: strings.notLinkCode });
+  };
+  // Anyone who knows a scanned code can choose this device's keys, so the user must confirm where it came from.
+  if (scan.code !== undefined && !scan.isConfirmed)
+    return (
+      <>
+        <Label role="alert" size="title">
+          {strings.askScanned}
+        </Label>
+        <Label color="muted">{strings.askScannedMore}</Label>
+        <Button
+          label={strings.continue}
+          kind="primary"
+          onPress={() => setScan({ ...scan, isConfirmed: true })}
+        />
+        <Button label={strings.cancel} onPress={() => setScan({})} />
+      </>
+    );
+  return (
+    <>
+      <Label color="muted">{scanned ? strings.approveOnOtherDevice : strings.scanExisting}</Label>
+      <ScanButton onScan={accept} />
+      <ErrorText text={scan.problem ?? problem} />
+      {problem !== undefined && <Button label={strings.tryAgain} onPress={link.reload} />}
+      {!scanned && link.isCurrent && code !== undefined && (
+        <>
+          <Label color="muted">{strings.orShowCode}</Label>
+          <QrCode text={buildDeviceLink(url, 'approve', code)} label={strings.linkQrCode} />
+          <GroupedCode text={code} size={4} columns={4} />
+          <CopyButton label={strings.copyLinkCode} text={code} />
+        </>
+      )}
+      {problem === undefined && (
+        <Label size="small" color="muted" style={{ textAlign: 'center' }}>
+          {strings.waitingForDevice}
+        </Label>
+      )}
+    </>
+  );
+}
