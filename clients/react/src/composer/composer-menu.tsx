@@ -8,7 +8,7 @@ import { useAssistantTasks } from '../assistant/use-assistant-tasks.ts';
 import { handleMenuKey, openMenuAt } from '../ui/menu.ts';
 import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';
 import { CameraSheet } from '../media/camera.tsx';

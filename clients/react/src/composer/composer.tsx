@@ -26,7 +26,7 @@ import {
 } from 'react';
 import { useLayout } from '../ui/layout.ts';
 import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
 import { countCodePoints } from '../text/form-text.ts';
 import { describeError, describeReason, getReason } from '../text/reason-text.ts';

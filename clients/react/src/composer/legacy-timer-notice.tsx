@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useStore, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { canSetTimer } from '../info/roles.ts';
+import { canSetTimer } from '@parley/sdk/internal';
 import { useToast } from '../ui/toasts.tsx';
 import { formatTimer } from '../text/message-timer.ts';
 import { describeError } from '../text/reason-text.ts';

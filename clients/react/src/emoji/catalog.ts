@@ -2,7 +2,7 @@
 import { type Client, type CustomEmoji, getCustomEmojiImages, listCustomEmoji } from '@parley/sdk';
 import { useClient, useConnection } from '@parley/sdk/react';
 import { useEffect, useSyncExternalStore } from 'react';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 
 interface CatalogState {
   /** Undefined until the list has loaded. */

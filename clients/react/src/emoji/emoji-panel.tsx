@@ -1,7 +1,7 @@
 /** The emoji picker, with search, category tabs and custom emoji. */
 import { useMe } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { canonicalEmoji } from '../text/emoji-forms.ts';
 import { useCustomEmoji } from './catalog.ts';

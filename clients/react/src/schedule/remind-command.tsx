@@ -6,7 +6,7 @@ import type { Conversation, MessageRef } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { parseDraft } from '../composer/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '../ui/toasts.tsx';

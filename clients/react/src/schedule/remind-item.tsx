@@ -2,7 +2,7 @@
 import { useClient } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 

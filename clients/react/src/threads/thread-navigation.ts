@@ -3,7 +3,7 @@ import type { Conversation, Row, Timeline } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
 import { type Host, useHost } from '../ui/host.ts';
-import type { HasFeature } from '../chat/use-feature.ts';
+import type { HasFeature } from '@parley/sdk/internal';
 
 interface ThreadContext {
   readonly conversation: Conversation;

@@ -8,7 +8,7 @@ import { useLayout } from '../ui/layout.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
 import { UserGroupSheet } from '../chat/lazy-screens.tsx';
 import { useHost, useRoot } from '../ui/host.ts';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { type Block, isListItem, type Segment, toBlocks } from '@parley/sdk/markup';
 import { ProfileButton } from '../people/profile-button.tsx';

@@ -4,7 +4,7 @@ import { type MouseEvent, type ReactNode, useLayoutEffect, useRef } from 'react'
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { useLayout } from '../ui/layout.ts';
 import type { MenuAnchor } from '../ui/menu.ts';
-import { useHasFeature } from '../chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { MessageSlot } from '../user-data/slots.tsx';

@@ -18,7 +18,7 @@ import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
 import { isCalledChannel, type Layout, useLayout } from '../ui/layout.ts';
 import type { MenuAnchor } from '../ui/menu.ts';
 import { type Host, useHost } from '../ui/host.ts';
-import { type HasFeature, useHasFeature } from '../chat/use-feature.ts';
+import { type HasFeature, useHasFeature } from '@parley/sdk/internal';
 import { useLongPress } from '../ui/use-long-press.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';

@@ -8,7 +8,7 @@ import {
   type User,
 } from '@parley/sdk';
 import { foldName, parseMarkup, toMarkup } from '@parley/sdk/markup';
-import { searchEveryone } from '../people/search-everyone.ts';
+import { searchEveryone } from '@parley/sdk/internal';
 
 export interface Unreached {
   /** Non-members and disabled accounts. */

@@ -3,7 +3,7 @@ import { callMethod, type Conversation, type Info, watchHints } from '@parley/sd
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';

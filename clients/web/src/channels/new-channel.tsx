@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';

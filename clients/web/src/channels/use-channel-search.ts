@@ -2,7 +2,7 @@
 import { type Channel, listChannels } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useCallback } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 
 const TYPING_PAUSE_MS = 200;

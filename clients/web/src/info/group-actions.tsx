@@ -3,7 +3,6 @@ import type { Conversation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -12,7 +11,7 @@ import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';
-import { canAddMembers, canManage } from '@parley/react/internal/info/roles.ts';
+import { canAddMembers, canManage, useHasFeature } from '@parley/sdk/internal';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 

@@ -6,7 +6,7 @@ import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
-import { canManage } from '@parley/react/internal/info/roles.ts';
+import { canManage } from '@parley/sdk/internal';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { isImeKey } from '@parley/react/internal/ui/ime.ts';

@@ -28,7 +28,7 @@ import { GroupName } from './group-name.tsx';
 import { RetentionField } from './retention-field.tsx';
 import { UserActions } from './user-actions.tsx';
 import { MessageTimerField } from './message-timer-field.tsx';
-import { canManage } from '@parley/react/internal/info/roles.ts';
+import { canManage } from '@parley/sdk/internal';
 import { MemberList } from './member-list.tsx';
 import './quick-actions.css';
 

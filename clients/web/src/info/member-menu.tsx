@@ -6,7 +6,7 @@ import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
-import { type RoleChoices, getRoleChoices } from '@parley/react/internal/info/roles.ts';
+import { type RoleChoices, getRoleChoices } from '@parley/sdk/internal';
 
 /** Runs a member action and shows the reason if it fails. */
 export type ActionRunner = (work: () => Promise<void>, key: unknown) => void;

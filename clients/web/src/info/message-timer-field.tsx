@@ -2,11 +2,10 @@
 import type { Conversation } from '@parley/sdk';
 import { useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '@parley/react/internal/text/message-timer.ts';
-import { canSetTimer, getActingRole } from '@parley/react/internal/info/roles.ts';
+import { canSetTimer, getActingRole, useHasFeature } from '@parley/sdk/internal';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';

@@ -7,7 +7,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useId, useRef, useState } from 'react';
 import { InvitePeople } from '../account/invite-people.tsx';
 import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';

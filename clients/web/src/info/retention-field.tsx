@@ -5,7 +5,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 

@@ -13,7 +13,7 @@ import {
   type UserSearchResult,
   useSuggestedUsers,
   useUserSearch,
-} from '../list/user-search.ts';
+} from '@parley/sdk/internal';
 import { getHandle, getDisplayName, findNamesakes } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { findUniqueMatch } from './unique-match.ts';

@@ -3,7 +3,7 @@ import { type Conversation, type MessageRow, parseReminder } from '@parley/sdk';
 import { useClient, useStore, useTimeline } from '@parley/sdk/react';
 import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { MessagePointer } from '@parley/react/internal/schedule/message-pointer.tsx';

@@ -1,7 +1,7 @@
 /** The Later tab: the messages that the user wants to return to, with one section for each kind. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ComponentType, type ReactNode, useLayoutEffect, useState } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { ScheduledList } from '@parley/react/internal/schedule/scheduled-list.tsx';
 import { useUnreadCounts } from '../unread/use-counts.ts';

@@ -14,7 +14,7 @@ import { parseSearch } from './search-filters.ts';
 import { useMessageSearch } from './use-message-search.ts';
 import { MessageResults } from './message-results.tsx';
 import { ListRow, findDuplicateTitles } from '@parley/react/internal/list/list-row.tsx';
-import { type UserSearchResult, useConversationSearch, useUserSearch } from './user-search.ts';
+import { type UserSearchResult, useConversationSearch, useUserSearch } from '@parley/sdk/internal';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
 
 export interface SearchResultsProps {

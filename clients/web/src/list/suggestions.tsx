@@ -13,10 +13,9 @@ import { strings } from '../i18n/strings.ts';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openPage } from '../chat/route.ts';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature, useConversationSearch, useSuggestedUsers } from '@parley/sdk/internal';
 import { showSidebarView } from './sidebar-view.ts';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
-import { useConversationSearch, useSuggestedUsers } from './user-search.ts';
 import './suggestions.css';
 
 export interface WelcomeProps {
@@ -44,7 +43,7 @@ export function Suggestions({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const isNew = rows.length === 0;
   // Exclude users who already have a conversation, because they already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
-  const users = useSuggestedUsers(isNew ? POLL_INTERVAL_MS : undefined).filter(
+  const users = useSuggestedUsers(isNew ? pollWhileVisible : undefined).filter(
     (user) => !known.has(user.userId),
   );
   return (
@@ -117,4 +116,11 @@ function SuggestedUser({
       </button>
     </li>
   );
+}
+
+function pollWhileVisible(fetchUsers: () => void): () => void {
+  const timer = setInterval(() => {
+    if (!document.hidden) fetchUsers();
+  }, POLL_INTERVAL_MS);
+  return () => clearInterval(timer);
 }

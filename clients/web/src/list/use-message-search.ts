@@ -6,7 +6,7 @@ import { useEncryption } from '@parley/react/internal/encryption/use-encryption.
 import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';
-import { useConversationSearch, useUserSearch } from './user-search.ts';
+import { useConversationSearch, useUserSearch } from '@parley/sdk/internal';
 
 export interface MessageSearch {
   readonly search: FoundStore | undefined;

@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { openConversation } from '../chat/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { SearchResults } from '../list/search-results.tsx';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';

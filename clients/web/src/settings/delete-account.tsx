@@ -1,7 +1,7 @@
 /** Deletes the account after explaining the consequences and asking for the password. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useRef, useState } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';

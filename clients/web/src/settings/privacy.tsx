@@ -4,7 +4,7 @@ import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import {
   setLinkPreviews,

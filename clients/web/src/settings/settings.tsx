@@ -7,7 +7,7 @@ import { InvitePeople } from '../account/invite-people.tsx';
 import { useIsAdmin } from '../account/use-is-admin.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { EmojiPage } from '@parley/react/internal/emoji/emoji-sheet.tsx';
 import { EncryptionPage } from '../encryption/encryption-page.tsx';

@@ -6,7 +6,7 @@ import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
 import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
 import { openPage } from '../chat/route.ts';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { EditFoldersSheet } from '../user-data/folder-sheets.tsx';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';

@@ -7,7 +7,7 @@ import { DirectChatPrompt } from '../encryption/direct-chat-prompt.tsx';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useConversationSearch } from '../list/user-search.ts';
+import { useConversationSearch } from '@parley/sdk/internal';
 import { DeviceSetup } from './device-setup.tsx';
 import { getPlatform } from '../account/install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';

@@ -1,7 +1,7 @@
 /** Loads the code for saved messages and folders after the first paint. */
 import { useConnection } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useHasFeature } from '@parley/sdk/internal';
 import type { LoadedComponents, UserDataSync } from './user-data-sync.tsx';
 import { ValueStore } from '@parley/react/internal/ui/value-store.ts';
 

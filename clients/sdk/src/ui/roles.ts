@@ -2,7 +2,7 @@
  * Determines what a member may do in a conversation, and to other members. The server enforces
  * these rules. The client only hides actions that the server would reject.
  */
-import type { Info, Role, User } from '@parley/sdk';
+import type { Info, Role, User } from '../index.ts';
 
 export interface RoleChoices {
   readonly roles: readonly Role[];

@@ -1,8 +1,9 @@
 /** Searches users by name on the server, and suggests known users before anything is typed. */
-import { type ConversationRow, matchesName, type User } from '@parley/sdk';
-import { useClient, useConversations, useStore } from '@parley/sdk/react';
-import { useEffect, useMemo, useState } from 'react';
-import { searchEveryone } from '@parley/react/internal/people/search-everyone.ts';
+import { type ConversationRow, matchesName, type User } from '../index.ts';
+import { useClient, useConversations, useStore } from '../react.ts';
+import { useEffect, useState } from 'react';
+import { searchEveryone } from './search-everyone.ts';
+import { useUsers } from './use-users.ts';
 
 const FOUND_MAX = 20;
 const DEBOUNCE_MS = 200;
@@ -59,10 +60,10 @@ export function useConversationSearch(text: string): readonly ConversationRow[] 
 
 /**
  * Returns contacts and users from recent conversations, followed by any users that the server lists (a small server
- * lists everyone, and a large one does not list anyone). If `everyMs` is set, polls the server at that interval, which
+ * lists everyone, and a large one does not list anyone). `poll` repeats the request until its result is called, which
  * is useful when the user is waiting for someone to sign up.
  */
-export function useSuggestedUsers(everyMs?: number): readonly User[] {
+export function useSuggestedUsers(poll?: (fetchUsers: () => void) => () => void): readonly User[] {
   const client = useClient();
   const rows = useConversationSearch('');
   const contacts = useStore(client.people.contacts);
@@ -77,23 +78,15 @@ export function useSuggestedUsers(everyMs?: number): readonly User[] {
       );
     };
     fetchUsers();
-    const fetchIfVisible = (): void => {
-      if (!document.hidden) fetchUsers();
-    };
-    const timer = everyMs === undefined ? undefined : setInterval(fetchIfVisible, everyMs);
+    const stopPolling = poll?.(fetchUsers);
     return () => {
       isGone = true;
-      clearInterval(timer);
+      stopPolling?.();
     };
-  }, [client, everyMs]);
-  return useMemo(() => {
-    const users = new Map<string, User>();
-    const known = [...contacts.keys(), ...rows.map(({ peer }) => peer)];
-    for (const id of known) {
-      const user = id === undefined ? undefined : client.people.get(id).get();
-      if (user !== undefined) users.set(user.userId, user);
-    }
-    for (const user of allUsers) if (!users.has(user.userId)) users.set(user.userId, user);
-    return [...users.values()].filter(({ userId }) => contacts.get(userId) !== 'blocked');
-  }, [client, contacts, rows, allUsers]);
+  }, [client, poll]);
+  const known = useUsers([...contacts.keys(), ...rows.flatMap(({ peer }) => peer ?? [])]);
+  const users = new Map<string, User>();
+  for (const user of [...known, ...allUsers])
+    if (user !== undefined && !users.has(user.userId)) users.set(user.userId, user);
+  return [...users.values()].filter(({ userId }) => contacts.get(userId) !== 'blocked');
 }

@@ -1,6 +1,6 @@
 /** Hides features that the server's operator has disabled, or that an application's policy forbids. */
-import type { ChatFeature, Info, Permission } from '@parley/sdk';
-import { useClient, usePermissions, useStore } from '@parley/sdk/react';
+import type { ChatFeature, Info, Permission } from '../index.ts';
+import { useClient, usePermissions, useStore } from '../react.ts';
 
 /** Without a conversation, a grant for any conversation is enough, and the application's disabled features are ignored. */
 export type HasFeature = (feature: string, conversation?: Info) => boolean;
