@@ -13,13 +13,16 @@ import { useSession } from './account/session-context.ts';
 import { ChatScreen } from './chat/chat-screen.tsx';
 import { ThreadScreen } from './chat/thread-screen.tsx';
 import { EncryptionScreen } from './encryption/encryption-screen.tsx';
+import { ReadersScreen } from './encryption/readers-screen.tsx';
 import { SafetyNumberScreen } from './encryption/safety-number-screen.tsx';
 import { language } from './i18n/strings.ts';
 import { listenForInvitations } from './joining/incoming-links.ts';
 import { InvitationScreen } from './joining/invitation-screen.tsx';
 import { ListScreen } from './list/list-screen.tsx';
+import { useRecoveredFiles } from './media/staged-files.ts';
 import { AddMembersScreen } from './people/add-members-screen.tsx';
 import { BlockedScreen } from './people/blocked-screen.tsx';
+import { ChannelPreviewScreen } from './people/channel-preview-screen.tsx';
 import { ChannelsScreen } from './people/channels-screen.tsx';
 import { InfoScreen } from './people/info-screen.tsx';
 import { NewGroupScreen } from './people/new-group-screen.tsx';
@@ -41,6 +44,7 @@ export function Navigator() {
   useEffect(() => saveNotificationLanguage(client, language), [client]);
   const navigation = useNavigationContainerRef<Routes>();
   const [isReady, setReady] = useState(false);
+  useRecoveredFiles();
   const theme = {
     ...DefaultTheme,
     colors: { ...DefaultTheme.colors, background: useColors().surface },
@@ -72,6 +76,7 @@ export function Navigator() {
         <Stack.Screen name="newMessage" component={NewMessageScreen} />
         <Stack.Screen name="newGroup" component={NewGroupScreen} />
         <Stack.Screen name="channels" component={ChannelsScreen} />
+        <Stack.Screen name="channelPreview" component={ChannelPreviewScreen} />
         <Stack.Screen name="info" component={InfoScreen} />
         <Stack.Screen name="addMembers" component={AddMembersScreen} />
         <Stack.Screen name="person" component={PersonScreen} />
@@ -83,6 +88,7 @@ export function Navigator() {
         <Stack.Screen name="deleteAccount" component={DeleteAccountScreen} />
         <Stack.Screen name="encryption" component={EncryptionScreen} />
         <Stack.Screen name="safetyNumber" component={SafetyNumberScreen} />
+        <Stack.Screen name="readers" component={ReadersScreen} />
       </Stack.Navigator>
     </NavigationContainer>
   );

@@ -14,6 +14,8 @@ export type Routes = {
   newMessage: undefined;
   newGroup: undefined;
   channels: undefined;
+  /** A channel that the user has not joined. */
+  channelPreview: { conversationId: string };
   /** A group or a channel. */
   info: { conversationId: string };
   addMembers: { conversationId: string };
@@ -26,8 +28,10 @@ export type Routes = {
   settings: undefined;
   profile: undefined;
   deleteAccount: undefined;
-  encryption: undefined;
-  safetyNumber: { userId: string };
+  encryption: { step: 'unlock' | 'link' | 'recovery' } | undefined;
+  /** A user's key in a group can differ from their key in the DM, which is the default. */
+  safetyNumber: { userId: string; conversationId?: string };
+  readers: { conversationId: string };
 };
 
 export type ScreenProps<Name extends keyof Routes> = NativeStackScreenProps<Routes, Name>;

@@ -377,8 +377,6 @@ export type Messages = {
   noSuchDevice: string;
   orScanWithNew: string;
   linkQrCode: string;
-  waitingForKeys: string;
-  cannotEncrypt: string;
   resendUnencrypted: string;
   sendUnencrypted: string;
   cannotDecrypt: string;
@@ -664,4 +662,7 @@ export type Messages = {
   deleteAccountPermanently: string;
   addressHint: string;
   badAddress: string;
+  selfTestFailed: string;
+  secureStorageFailed: string;
+  eraseLosesKeys: string;
 };

@@ -8,7 +8,7 @@ import { FlatList, Pressable, StyleSheet, Text, View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';
 import { isolate } from '../i18n/catalog.ts';
 import { language, strings } from '../i18n/strings.ts';
-import { SearchField } from '../people/search-field.tsx';
+import { SearchField } from '../ui/search-field.tsx';
 import { useTitle } from '../people/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';

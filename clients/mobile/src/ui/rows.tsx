@@ -64,13 +64,17 @@ export function SwitchRow({
 export function Section({ title, children }: { title?: string; children: ReactNode }) {
   return (
     <View style={[styles.section, { borderColor: useColors().border }]}>
-      {title !== undefined && (
-        <Label role="heading" aria-level={2} size="small" color="muted" style={styles.title}>
-          {title}
-        </Label>
-      )}
+      {title !== undefined && <SectionTitle title={title} />}
       {children}
     </View>
+  );
+}
+
+export function SectionTitle({ title }: { title: string }) {
+  return (
+    <Label role="heading" aria-level={2} size="small" color="muted" style={styles.title}>
+      {title}
+    </Label>
   );
 }
 

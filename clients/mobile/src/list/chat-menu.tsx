@@ -1,0 +1,50 @@
+/** The menu that a long press on a conversation opens. */
+import { useClient, useInfo } from '@parley/sdk/react';
+import { useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { isMuted, MuteDurations } from '../people/mute.tsx';
+import { useTitle } from '../people/use-title.ts';
+import type { IconName } from '../ui/icon.tsx';
+import { Row } from '../ui/rows.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+
+export function ChatMenu({ id, onClose }: { id: string; onClose: () => void }) {
+  const conversation = useClient().conversation(id);
+  const info = useInfo(conversation);
+  const { pinned, archived } = info;
+  const [isMuting, setMuting] = useState(false);
+  const renderRow = (icon: IconName, title: string, change: () => void) => (
+    <Row
+      icon={icon}
+      title={title}
+      onPress={() => {
+        change();
+        onClose();
+      }}
+    />
+  );
+  return (
+    <Sheet isMenu title={useTitle(info)} onClose={onClose}>
+      {isMuting ? (
+        <MuteDurations conversation={conversation} onDone={onClose} />
+      ) : (
+        <>
+          {info.unread > 0 || info.markedUnread
+            ? renderRow('checks', strings.markRead, () => conversation.markRead(info.head))
+            : renderRow('chat', strings.markUnread, () => conversation.markUnread())}
+          {renderRow('pin', pinned ? strings.unpin : strings.pin, () =>
+            conversation.arrange({ pinned: !pinned }),
+          )}
+          {isMuted(info) ? (
+            renderRow('bell', strings.unmute, () => conversation.notify('all'))
+          ) : (
+            <Row icon="bellOff" title={strings.mute} onPress={() => setMuting(true)} />
+          )}
+          {renderRow('archive', archived ? strings.unarchive : strings.archive, () =>
+            conversation.arrange({ archived: !archived }),
+          )}
+        </>
+      )}
+    </Sheet>
+  );
+}

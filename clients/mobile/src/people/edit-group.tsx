@@ -1,0 +1,111 @@
+/** Changes a group's name, description, topic, photo and permissions, as far as the user's role allows. */
+import type { Conversation, ConversationSettings } from '@parley/sdk';
+import { canManage, hasRight, useHasFeature } from '@parley/sdk/internal';
+import { useInfo, useMe } from '@parley/sdk/react';
+import { useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { usePicturePicker } from '../media/picture-picker.tsx';
+import { Button, Field } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { Row, Section, SwitchRow } from '../ui/rows.tsx';
+import { ErrorText } from '../ui/screen.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { describeGroupError } from './errors.ts';
+import { useRowAction } from './use-row-action.ts';
+
+/** The maximum length of each field. */
+export const TEXT_FIELDS = { name: 100, description: 500, topic: 250 } as const;
+type TextField = keyof typeof TEXT_FIELDS;
+
+export function EditGroup({ conversation }: { conversation: Conversation }) {
+  const info = useInfo(conversation);
+  const me = useMe();
+  const hasMedia = useHasFeature()('media');
+  const [field, setField] = useState<TextField>();
+  const run = useRowAction();
+  const picker = usePicturePicker((pictureMediaId) => conversation.update({ pictureMediaId }));
+  const isManager = canManage(info, me);
+  const canSetTopic = !info.encrypted && hasRight(info, me, 'membersCanSetTopic');
+  if (!isManager && !canSetTopic) return null;
+  const renderField = (name: TextField) => (
+    <Row icon="edit" title={strings.editGroup[name]} onPress={() => setField(name)} />
+  );
+  const set = (change: ConversationSettings): void =>
+    run(() => conversation.update({ settings: { ...info.settings, ...change } }), change);
+  return (
+    <Section>
+      {canSetTopic && renderField('topic')}
+      {isManager && (
+        <>
+          {renderField('name')}
+          {renderField('description')}
+          {hasMedia && (
+            <Row
+              icon="photo"
+              title={strings.editGroup.photo}
+              detail={picker.isBusy ? strings.loading : info.encrypted ? strings.pictureIsSeen : ''}
+              onPress={picker.open}
+            />
+          )}
+          {info.picture !== undefined && (
+            <Row
+              icon="trash"
+              title={strings.removePicture}
+              onPress={() => run(() => conversation.update({ pictureMediaId: '' }))}
+            />
+          )}
+          <SwitchRow
+            icon="chat"
+            title={strings.onlyAdminsSend}
+            value={info.settings.send === 'admins'}
+            onChange={(isOn) => set({ send: isOn ? 'admins' : 'all' })}
+          />
+          <SwitchRow
+            icon="plus"
+            title={strings.membersCanAdd}
+            value={info.settings.add === 'all'}
+            onChange={(isOn) => set({ add: isOn ? 'all' : 'admins' })}
+          />
+        </>
+      )}
+      {picker.element}
+      {field && (
+        <TextSheet conversation={conversation} field={field} onClose={() => setField(undefined)} />
+      )}
+    </Section>
+  );
+}
+
+function TextSheet({
+  conversation,
+  field,
+  onClose,
+}: {
+  conversation: Conversation;
+  field: TextField;
+  onClose: () => void;
+}) {
+  const [text, setText] = useState(conversation.info.get()[field]);
+  const { run, isBusy, error, setError } = useAction(describeGroupError);
+  const save = async (): Promise<void> => {
+    if (field === 'name' && text.trim() === '') return setError(strings.groupNameMissing);
+    await conversation.update({ [field]: text.trim() });
+    onClose();
+  };
+  return (
+    <Sheet title={strings.editGroup[field]} onClose={onClose}>
+      <Field
+        label={strings.groupFields[field]}
+        autoFocus
+        autoCorrect
+        autoCapitalize="sentences"
+        multiline={field === 'description'}
+        maxLength={TEXT_FIELDS[field]}
+        value={text}
+        onChangeText={setText}
+      />
+      <ErrorText text={error} />
+      <Button kind="primary" label={strings.save} isBusy={isBusy} onPress={() => run(save)} />
+    </Sheet>
+  );
+}

@@ -1,0 +1,93 @@
+/** Creates, shares and revokes a group's invitation links. */
+import type { Conversation, Invitation } from '@parley/sdk';
+import { useCallback, useState } from 'react';
+import { Share, View } from 'react-native';
+import { strings } from '../i18n/strings.ts';
+import { Button, IconButton, Label } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { ErrorText, Spinner } from '../ui/screen.tsx';
+import { Confirm, Sheet } from '../ui/sheet.tsx';
+import { formatDay } from '../ui/time.ts';
+import { useRequest } from '../ui/use-request.ts';
+
+const LIFETIME_MS = 7 * 86_400_000;
+
+export function InviteLinks({
+  conversation: { invites },
+  onClose,
+}: {
+  conversation: Conversation;
+  onClose: () => void;
+}) {
+  const links = useRequest(useCallback(() => invites.list(), [invites]));
+  const { run, isBusy, error = links.errorText } = useAction();
+  const [revoking, setRevoking] = useState<Invitation>();
+  const create = async (): Promise<void> => {
+    const expires = new Date(Date.now() + LIFETIME_MS);
+    const created = await invites.create({ accountsOnly: true, expires });
+    links.update((others = []) => [created, ...others]);
+  };
+  const revoke = async ({ inviteId }: Invitation): Promise<void> => {
+    await invites.revoke(inviteId);
+    links.update((all = []) => all.filter((each) => each.inviteId !== inviteId));
+  };
+  return (
+    <Sheet title={strings.inviteByLink} onClose={onClose}>
+      <Label color="muted">{strings.inviteLinkNote}</Label>
+      {links.isCurrent ? (
+        <Button
+          kind="primary"
+          label={strings.makeLink}
+          isBusy={isBusy}
+          onPress={() => run(create)}
+        />
+      ) : (
+        <Spinner />
+      )}
+      <ErrorText text={error} />
+      {links.value?.map((invitation) => (
+        <View key={invitation.inviteId} style={{ flexDirection: 'row', alignItems: 'center' }}>
+          <View style={{ flex: 1 }}>
+            <Label selectable numberOfLines={1} ellipsizeMode="middle">
+              {invitation.link}
+            </Label>
+            <Label size="small" color="muted">
+              {describeLink(invitation)}
+            </Label>
+          </View>
+          <IconButton
+            icon="share"
+            label={strings.shareLink}
+            onPress={() =>
+              run(() => Share.share({ message: invitation.link }), invitation.inviteId)
+            }
+          />
+          <IconButton
+            icon="trash"
+            label={strings.endLink}
+            onPress={() => setRevoking(invitation)}
+          />
+        </View>
+      ))}
+      {revoking && (
+        <Confirm
+          title={strings.askEndLink}
+          text={strings.askEndLinkMore(revoking.guestCount ?? 0)}
+          label={strings.endLink}
+          onConfirm={() => revoke(revoking)}
+          onClose={() => setRevoking(undefined)}
+        />
+      )}
+    </Sheet>
+  );
+}
+
+function describeLink({ uses = 0, usesMax = 0, expireTimeMs, accountsOnly }: Invitation): string {
+  const expiry = expireTimeMs && strings.linkEnds(formatDay(expireTimeMs));
+  const facts = [
+    strings.linkFacts(uses, usesMax),
+    expiry,
+    !accountsOnly && strings.linkAllowsGuests,
+  ];
+  return facts.filter(Boolean).join(' · ');
+}

@@ -1,0 +1,65 @@
+/** The actions on a member that the user's role allows. */
+import type { Conversation, Role } from '@parley/sdk';
+import type { RoleChoices } from '@parley/sdk/internal';
+import { useState } from 'react';
+import { View } from 'react-native';
+import { useName } from '../account/avatar.tsx';
+import { strings } from '../i18n/strings.ts';
+import { useRoutes } from '../routes.ts';
+import { useAction } from '../ui/errors.ts';
+import { Row } from '../ui/rows.tsx';
+import { ErrorText } from '../ui/screen.tsx';
+import { Confirm, Sheet } from '../ui/sheet.tsx';
+
+interface MemberMenuProps {
+  readonly conversation: Conversation;
+  readonly userId: string;
+  readonly choices: RoleChoices;
+  readonly onClose: () => void;
+}
+
+export function MemberMenu({ conversation, userId, choices, onClose }: MemberMenuProps) {
+  const { members } = conversation;
+  const navigation = useRoutes();
+  const name = useName(userId);
+  const { run, error } = useAction();
+  const [isRemoving, setRemoving] = useState(false);
+  const setRole = (role: Role): void => run(() => members.setRole(userId, role).then(onClose));
+  const openProfile = (): void => {
+    onClose();
+    navigation.navigate('person', { userId });
+  };
+  return (
+    <Sheet isMenu title={name} onClose={onClose}>
+      <Row icon="person" title={strings.viewProfile} onPress={openProfile} />
+      {choices.roles.map((role) => (
+        <Row
+          key={role}
+          icon="shield"
+          title={strings.makeRole[role]}
+          onPress={() => setRole(role)}
+        />
+      ))}
+      {choices.canRemove && (
+        <Row
+          icon="leave"
+          kind="danger"
+          title={strings.removeFromChat}
+          onPress={() => setRemoving(true)}
+        />
+      )}
+      <View style={{ paddingHorizontal: 20 }}>
+        <ErrorText text={error} />
+      </View>
+      {isRemoving && (
+        <Confirm
+          title={strings.askRemoveMember(name)}
+          text={strings.askRemoveMemberMore}
+          label={strings.remove}
+          onConfirm={() => members.remove(userId).then(onClose)}
+          onClose={() => setRemoving(false)}
+        />
+      )}
+    </Sheet>
+  );
+}
