@@ -86,6 +86,7 @@ function Header(props: ConversationPaneProps): ReactNode {
   );
 }
 
+/** On a phone, the name needs the space, and the chat's search lists the pins. */
 function PinsButton({ conversation }: { readonly conversation: Conversation }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const label = strings.pinnedMessages(useStore(conversation.info).pins.length);
@@ -97,7 +98,7 @@ function PinsButton({ conversation }: { readonly conversation: Conversation }): 
     <>
       <button
         type="button"
-        className="icon-button"
+        className="icon-button not-phone"
         title={label}
         aria-label={label}
         onClick={() => setOpen(true)}
