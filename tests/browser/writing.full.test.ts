@@ -55,7 +55,6 @@ describe('writing and reading', () => {
   const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
-  let cy: TestUser;
   let page: Page;
   let field: Locator;
   let conversationId = '';
@@ -72,7 +71,6 @@ describe('writing and reading', () => {
     await fixture.start();
     ana = await fixture.createUser('ana', 'Ana Ruiz');
     bo = await fixture.createUser('bo', 'Bo Lind');
-    cy = await fixture.createUser('cy', 'Cy Park');
     page = ana.page;
     field = getComposer(page);
     await page.setViewportSize({ width: 1280, height: 800 });
@@ -261,9 +259,8 @@ describe('writing and reading', () => {
       );
       await page.reload();
       await page.getByRole('button', { name: 'New conversation' }).first().click();
-      // Ana's phone replaces her unused keys, and may have closed before it uploaded key packages.
-      await page.getByRole('searchbox', { name: 'People', exact: true }).fill(cy.username);
-      await page.locator('.person.pick', { hasText: cy.username }).click();
+      await page.getByRole('searchbox', { name: 'People', exact: true }).fill(ana.username);
+      await page.locator('.person.pick', { hasText: ana.username }).click();
       await page.getByLabel(/^Group name/).fill('Private');
       await page.getByRole('switch', { name: 'End-to-end encrypted' }).click();
       await page.getByRole('button', { name: /^Create group \(/ }).click();

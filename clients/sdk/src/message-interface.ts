@@ -27,6 +27,8 @@ export type SendState =
       readonly is: 'SENDING';
       readonly step: 'saving' | 'queued' | 'uploading' | 'in-flight';
       readonly done?: number;
+      /** KEYS_EXHAUSTED while an encrypted message waits for a member's device to publish key packages. */
+      readonly waitReason?: Reason;
     }
   | {
       readonly is: 'SENT' | 'STORED' | 'DELIVERED' | 'READ';

@@ -31,6 +31,7 @@ export interface E2eeDeviceOptions {
   /** Schedules the events that the device waits for. If omitted, they happen immediately. */
   readonly turns?: Scheduler;
   readonly packagesMax?: number;
+  readonly replaceUnusedKeys?: boolean;
 }
 
 type Key = readonly (string | number)[];
@@ -94,7 +95,8 @@ export class E2eeDevice {
 
   #begin(): void {
     this.#life++;
-    this.e2ee = endToEnd({ packagesMax: this.parts.packagesMax ?? PACKAGES_MAX });
+    const { packagesMax = PACKAGES_MAX, replaceUnusedKeys = false } = this.parts;
+    this.e2ee = endToEnd({ packagesMax, replaceUnusedKeys });
     this.port = this.e2ee.connect(this.#client(this.#life));
   }
 

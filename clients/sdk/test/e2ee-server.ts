@@ -26,6 +26,7 @@ export interface Log {
 }
 
 interface Keys {
+  isClaimed?: boolean;
   accountKey: string;
   packages: string[];
   last: string | undefined;
@@ -209,15 +210,27 @@ export class E2eeServer {
       accountKey,
       packages = [],
       lastPackage,
-      replace = false,
+      replaceUnusedKey,
+      replace = replaceUnusedKey !== undefined,
     } = request as {
       accountKey?: string;
       packages?: string[];
       lastPackage?: string;
+      replaceUnusedKey?: string;
       replace?: boolean;
     };
     if (accountKey === undefined) throw createError('BAD_FIELD', 'accountKey');
     let keys = this.#keys.get(user);
+    if (replaceUnusedKey !== undefined) {
+      const offer = this.#vault(user).get('unused');
+      if (
+        keys?.accountKey !== replaceUnusedKey ||
+        offer?.sealed !== replaceUnusedKey ||
+        keys.isClaimed
+      )
+        throw createError('VERSION_CONFLICT', 'the keys are in use');
+      this.#vault(user).set('unused', { version: offer.version + 1, sealed: accountKey });
+    }
     if (keys !== undefined && !replace && keys.accountKey !== accountKey)
       throw createError('VERSION_CONFLICT', 'another account key');
     if (keys === undefined || replace)
@@ -243,6 +256,7 @@ export class E2eeServer {
 
   #claim(userId: UserId): unknown {
     const keys = this.#keys.get(userId);
+    if (keys?.packages.length) keys.isClaimed = true;
     const taken = keys?.packages.shift() ?? keys?.last;
     if (taken === undefined) throw createError('KEYS_EXHAUSTED', userId);
     return { userId, package: taken };

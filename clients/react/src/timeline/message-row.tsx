@@ -81,7 +81,9 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const time = useTimes().formatTime(row.timeMs);
   // Animate the message into place if the user has just written it.
   const [isFresh] = useState(row.sequence === undefined && !isPreview(row));
-  const hasHint = !row.deleted && (isUndecrypted(state) || writtenMentions.has(row.key));
+  const isWaiting = state !== undefined && 'waitReason' in state;
+  const hasHint =
+    !row.deleted && (isWaiting || isUndecrypted(state) || writtenMentions.has(row.key));
   const isWorkspace = useLayout() === 'workspace';
   const hasByline = isWorkspace && run.first;
   const label = [

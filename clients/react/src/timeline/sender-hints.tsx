@@ -1,4 +1,4 @@
-/** Hints below a message that only its sender sees: who was not notified, and who could not decrypt it. */
+/** Hints below a message that only its sender sees: why it waits, who was not notified, and who could not decrypt it. */
 import type { Conversation, MessageRow, User } from '@parley/sdk';
 import { useClient, usePermissions, usePerson, useStore } from '@parley/sdk/react';
 import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
@@ -10,6 +10,7 @@ import { getDisplayName } from '../text/names.ts';
 import { findUnreached, type Unreached } from './unreached-users.ts';
 import { writtenMentions } from './written-mentions.ts';
 import { describeLimitOrReason } from '../text/limit-text.ts';
+import { describeReason } from '../text/reason-text.ts';
 import { useAction } from '../ui/use-action.ts';
 import './sender-hints.css';
 
@@ -23,6 +24,7 @@ export function SenderHints(props: Omit<HintProps, 'conversation'>): ReactNode {
   const conversation = useClient().conversation(useConversationScope().conversationId);
   return (
     <>
+      <WaitHint row={props.row} />
       <MentionHint {...props} conversation={conversation} />
       <UndecryptedHint {...props} conversation={conversation} />
     </>
@@ -35,6 +37,16 @@ function Hint({ children }: { readonly children: ReactNode }): ReactNode {
       <p className="sender-hint-title">{strings.hints.onlyYou}</p>
       {children}
     </div>
+  );
+}
+
+function WaitHint({ row }: Pick<HintProps, 'row'>): ReactNode {
+  const state = useStore(row.state);
+  if (state?.is !== 'SENDING' || state.waitReason === undefined) return null;
+  return (
+    <Hint>
+      <p>{describeReason(state.waitReason)}</p>
+    </Hint>
   );
 }
 

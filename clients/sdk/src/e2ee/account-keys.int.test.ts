@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
-import type { E2eeDevice } from '../../test/e2ee-device.ts';
-import { E2eeFixture } from '../../test/e2ee-fixture.ts';
-import { ANA } from '../../test/client-fixture.ts';
+import { E2eeDevice } from '../../test/e2ee-device.ts';
+import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
+import { ANA, BO } from '../../test/client-fixture.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 /** Forces a vault check by creating a recovery code, which checks the vault first. */
@@ -24,6 +24,43 @@ describe('a new account whose key setup is interrupted', () => {
     const ana = await fixture.startDevice(ANA, 'a1');
     assert.deepEqual([ana.isReady, server.isReady(ANA)], [true, true]);
   });
+});
+
+describe('a device that closes after it publishes a new account key', () => {
+  for (const former of ['no keys', 'unused keys'] as const)
+    it(`delays no message, and reads it later, in an account with ${former}`, async () => {
+      let isFinished = false;
+      for (let callsMax = 1; !isFinished; callsMax++) {
+        const fixture = new E2eeFixture();
+        const { server } = fixture;
+        const createDevice = (deviceId: string): E2eeDevice =>
+          new E2eeDevice({ server, user: ANA, deviceId, peers: [BO], replaceUnusedKeys: true });
+        const isOffered = (): boolean => server.vaults.get(ANA)?.has('unused') === true;
+        const bo = await fixture.startReadyDevice(BO, 'b1');
+        if (former === 'unused keys') {
+          const laptop = createDevice('laptop');
+          await laptop.start();
+          await laptop.until(isOffered);
+        }
+        const phone = createDevice('phone');
+        let calls = 0;
+        phone.onHandled = (method) => {
+          if ((calls > 0 || method === 'Keys.Put') && ++calls === callsMax) phone.restart();
+        };
+        phone.port.online();
+        await phone.until(() => calls >= callsMax || phone.isReady);
+        isFinished = calls < callsMax;
+        phone.onHandled = undefined;
+        await bo.e2ee.enable(DM);
+        await bo.write(DM, 'Hello');
+        await phone.start();
+        assert.deepEqual(await readTexts(phone), ['Hello']);
+        // A device that is linked later needs the same key package from the vault.
+        const tablet = await fixture.linkDevice(ANA, 'tablet', phone);
+        assert.deepEqual(await readTexts(tablet), ['Hello']);
+        assert.doesNotMatch(JSON.stringify([...phone.storage.values()]), /firstPackages/);
+      }
+    });
 });
 
 describe('the signed vault entry of a device', () => {

@@ -36,7 +36,13 @@ import {
   UNUSED,
   UNUSED_KEPT_MS,
 } from './key-upkeep.ts';
-import { type OwnPackage, OwnPackages, PACKAGES } from './own-packages.ts';
+import {
+  decodePackage,
+  type OwnPackage,
+  OwnPackages,
+  type PackageBatch,
+  PACKAGES,
+} from './own-packages.ts';
 import { readRecoveryId } from './recovery-entry.ts';
 import { RecoveryKeys, type RecoveryRecord } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
@@ -65,6 +71,11 @@ export interface DeviceRecord {
   /** True while another device may replace the keys, and false once they are in use. Undefined if not decided yet. */
   readonly isUnused?: boolean;
   readonly recovery?: RecoveryRecord;
+  /**
+   * The key packages that are published together with a new account key. They move to the vault only after the server has
+   * accepted that key, because they would otherwise overwrite the packages of a device that wins the race.
+   */
+  readonly firstPackages?: PackageBatch | undefined;
 }
 
 interface AccountKeysOptions {
@@ -138,7 +149,13 @@ export class AccountKeys {
   }
 
   get packages(): readonly OwnPackage[] {
-    return this.#packages.held;
+    return [...this.#packages.held, ...(this.#firstPackages?.privateKeys.map(decodePackage) ?? [])];
+  }
+
+  /** Undefined if this device has received other keys since it created the packages. */
+  get #firstPackages(): PackageBatch | undefined {
+    const { firstPackages, secrets } = this.#record ?? {};
+    return firstPackages?.request.accountKey === secrets?.publicKey ? firstPackages : undefined;
   }
 
   /** Whether a key package was created before the account rotated its keys. */
@@ -344,13 +361,11 @@ export class AccountKeys {
       const [offered, packages] = [found.get(UNUSED), found.get(PACKAGES)];
       if (!offered || toBase64(offered.sealed) !== own.accountKey || (await this.#hasHistory()))
         return;
-      const secrets = await this.#createSecrets(
-        (packages ? readKeyNumber(packages.sealed) : 1) + 1,
-      );
-      await this.#save({ secrets, isUnused: true, isChanging: false, recipients: [] });
+      const keys = await this.#createKeys((packages ? readKeyNumber(packages.sealed) : 1) + 1);
+      await this.#save({ ...keys, isUnused: true, isChanging: false, recipients: [] });
       if (client.hasStorageFailed?.()) return;
       await client
-        .call('Keys.Put', { accountKey: secrets.publicKey, replaceUnusedKey: own.accountKey })
+        .call('Keys.Put', { ...keys.firstPackages.request, replaceUnusedKey: own.accountKey })
         .catch(ignoreConflict);
       await this.#check();
     });
@@ -454,10 +469,12 @@ export class AccountKeys {
   /** Sets up the account's first device. If two devices do this at the same time, the server accepts only one device's keys. */
   async #setUp(): Promise<PublishedKey> {
     const { client } = this.#options;
-    if (this.#record?.secrets === undefined)
-      await this.#save({ secrets: await this.#createSecrets(1) });
+    if (this.#record?.secrets === undefined) await this.#save(await this.#createKeys(1));
     await client
-      .call('Keys.Put', { accountKey: this.#getSecrets().publicKey })
+      .call(
+        'Keys.Put',
+        this.#firstPackages?.request ?? { accountKey: this.#getSecrets().publicKey },
+      )
       .catch(ignoreConflict);
     const own = (await this.fetchPublished([])).get(client.me());
     if (own === undefined)
@@ -593,6 +610,9 @@ export class AccountKeys {
   /** Publishes the keys, so that other users can find this device's key packages and know that it can decrypt their messages. */
   async #publish(left: number): Promise<void> {
     const { publicKey, vaultKeys } = this.#getSecrets();
+    const first = this.#firstPackages;
+    if (first !== undefined) await this.#packages.store(first.privateKeys, vaultKeys, publicKey);
+    if (this.#record?.firstPackages !== undefined) await this.#save({ firstPackages: undefined });
     const nowMs = this.#options.client.host.nowMs();
     const name = `${publicKey} ${vaultKeys[0]?.number}`;
     const published = this.#record?.told;
@@ -603,6 +623,13 @@ export class AccountKeys {
       await this.#packages.generate(account, vaultKeys, 'more');
     else await this.#options.client.call('Keys.Put', { accountKey: publicKey });
     await this.#save({ told: { name, timeMs: nowMs } });
+  }
+
+  /** An account key without key packages would block every sender if this device closed after publishing it. */
+  async #createKeys(number: number): Promise<{ secrets: Secrets; firstPackages: PackageBatch }> {
+    const secrets = await this.#createSecrets(number);
+    const account = toAccount(this.#options.client.me(), secrets);
+    return { secrets, firstPackages: await this.#packages.createBatch(account, number) };
   }
 
   async #createSecrets(number: number): Promise<Secrets> {

@@ -4,6 +4,7 @@
  * applies that commit instead.
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
+import type { EncryptOptions } from '../protocol/content-port.ts';
 import type {
   Commit,
   ConversationResource,
@@ -32,6 +33,8 @@ interface ConversationKeysOptions extends ChainOptions {
   /** Records that the conversation's pending messages must not be sent in plaintext, even after a restart. */
   requireEncryption(): Promise<void>;
 }
+
+type WaitListener = EncryptOptions['onWait'];
 
 interface ClaimResponse {
   readonly packages?: readonly { readonly userId: UserId; readonly package: string }[];
@@ -91,7 +94,7 @@ export class ConversationKeys {
    * Returns undefined if the conversation is not encrypted. If `isRefused` is true, the cached conversation is treated
    * as stale.
    */
-  async getSecret(isRefused: boolean): Promise<CommitSecret | undefined> {
+  async getSecret(isRefused: boolean, onWait?: WaitListener): Promise<CommitSecret | undefined> {
     const { client, id } = this.#options;
     let held = isRefused ? undefined : client.conversation(id);
     const sealer = await this.#attempt(async () => {
@@ -104,7 +107,7 @@ export class ConversationKeys {
       if (present !== undefined) return present;
       // The cached conversation may be stale, and a commit based on it would fail.
       return this.#commit(isHeld ? await client.refresh(id) : known);
-    });
+    }, onWait);
     if (sealer !== undefined) this.#rejectForgedDirect();
     return sealer;
   }
@@ -166,9 +169,12 @@ export class ConversationKeys {
     return (await this.chain.secret(mlsCommit)) === undefined;
   }
 
-  async #attempt(what: () => Promise<CommitSecret | 'plain'>): Promise<CommitSecret | undefined> {
+  async #attempt(
+    what: () => Promise<CommitSecret | 'plain'>,
+    onWait?: WaitListener,
+  ): Promise<CommitSecret | undefined> {
     try {
-      return await this.#retry(what);
+      return await this.#retry(what, onWait);
     } finally {
       // Discard unused key packages, because they could outlive the device that created them.
       this.#claimed.clear();
@@ -176,7 +182,10 @@ export class ConversationKeys {
   }
 
   /** Runs `what`, retrying on conflicts and transient failures until it succeeds. */
-  async #retry(what: () => Promise<CommitSecret | 'plain'>): Promise<CommitSecret | undefined> {
+  async #retry(
+    what: () => Promise<CommitSecret | 'plain'>,
+    onWait: WaitListener,
+  ): Promise<CommitSecret | undefined> {
     const { host } = this.#options.client;
     for (let tries = 1; ; tries++) {
       try {
@@ -187,6 +196,7 @@ export class ConversationKeys {
         const mayPass =
           error instanceof ClientError && (RACES.has(reason) || shouldRetryLater(reason));
         if (!mayPass || tries === TRIES_MAX) throw error;
+        if (reason === 'KEYS_EXHAUSTED') onWait?.(reason);
         const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** tries) * host.random();
         await new Promise<void>((resolve) => {
           host.after(Math.max(getRetryAfterMs(error), pauseMs), resolve);

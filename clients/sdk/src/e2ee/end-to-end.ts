@@ -310,7 +310,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (isSealed) await this.#waitForKeys(opened.account);
     const keys = this.#getKeys(id, opened);
     const isOutdated = isSealed && client.conversation(id)?.encryption !== 'mls';
-    const sealer = await keys.getSecret(isOutdated || sealing.refusal !== undefined);
+    const sealer = await keys.getSecret(
+      isOutdated || sealing.refusal !== undefined,
+      sealing.onWait,
+    );
     const own = opened.account.account;
     if (sealer === undefined || own === undefined) {
       // Never fall back to plaintext, regardless of what the server reports.

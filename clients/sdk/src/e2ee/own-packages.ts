@@ -1,6 +1,7 @@
 /**
  * The key packages that other users need to add this account to their groups. The private keys are stored in the vault
- * before the packages are uploaded, so that every device can join any group that the account is added to.
+ * before the packages are uploaded, so that every device can join any group that the account is added to. The exception
+ * is `DeviceRecord.firstPackages`.
  */
 import type { HostPort } from '../host.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
@@ -45,6 +46,16 @@ interface OwnPackagesOptions {
 
 type StoredPackage = readonly [ref: string, initKey: string, leafKey: string, keyNumber: number];
 
+export interface PackageBatch {
+  /** The fields of `Keys.Put`. */
+  readonly request: {
+    readonly accountKey: string;
+    readonly packages: readonly string[];
+    readonly lastPackage: string;
+  };
+  readonly privateKeys: readonly StoredPackage[];
+}
+
 export class OwnPackages {
   readonly #options: OwnPackagesOptions;
   #packages: readonly OwnPackage[] = [];
@@ -69,12 +80,7 @@ export class OwnPackages {
     if (open === undefined) return;
     this.#version = entry.version;
     const kept = JSON.parse(new TextDecoder().decode(open)) as readonly StoredPackage[];
-    this.#packages = kept.map(([ref, initKey, leafKey, keyNumber]) => ({
-      ref: fromBase64(ref),
-      initKey: fromBase64(initKey),
-      leafKey: fromBase64(leafKey),
-      keyNumber,
-    }));
+    this.#packages = kept.map(decodePackage);
   }
 
   /** `all` creates enough packages to displace all existing ones. `reset` creates packages for a new account key. */
@@ -83,27 +89,36 @@ export class OwnPackages {
     keys: readonly VaultKey[],
     which: 'more' | 'all' | 'reset',
   ): Promise<void> {
-    const { groups, host, call, packagesMax } = this.#options;
-    const count = which === 'all' ? packagesMax : Math.ceil(packagesMax / 3);
     const [newest] = keys;
     if (newest === undefined) return;
-    const endTimeMs = Math.max(host.nowMs(), Date.now()) + GOOD_MS;
-    const made: { open: Bytes; keys: PackageKeys }[] = [];
-    for (let i = 0; i <= count; i++) made.push(await groups.createPackage(account, endTimeMs));
-    const own = made.map((each) => ({ ...each.keys, keyNumber: newest.number }));
-    await this.#save(own, keys, which === 'reset' ? undefined : toBase64(account.publicKey));
-    const [last, ...packages] = made.map(({ open }) => toBase64(open));
-    await call('Keys.Put', {
-      accountKey: toBase64(account.publicKey),
-      packages,
-      lastPackage: last,
+    const { request, privateKeys } = await this.createBatch(
+      account,
+      newest.number,
+      which === 'all',
+    );
+    await this.store(privateKeys, keys, which === 'reset' ? undefined : request.accountKey);
+    await this.#options.call('Keys.Put', {
+      ...request,
       ...(which === 'reset' ? { replace: true } : {}),
     });
   }
 
+  async createBatch(account: Account, keyNumber: number, isFull = false): Promise<PackageBatch> {
+    const { groups, host, packagesMax } = this.#options;
+    const count = isFull ? packagesMax : Math.ceil(packagesMax / 3);
+    const endTimeMs = Math.max(host.nowMs(), Date.now()) + GOOD_MS;
+    const made: { open: Bytes; keys: PackageKeys }[] = [];
+    for (let i = 0; i <= count; i++) made.push(await groups.createPackage(account, endTimeMs));
+    const [lastPackage = '', ...packages] = made.map(({ open }) => toBase64(open));
+    return {
+      request: { accountKey: toBase64(account.publicKey), packages, lastPackage },
+      privateKeys: made.map(({ keys }) => encodePackage({ ...keys, keyNumber })),
+    };
+  }
+
   /** If `accountKey` is given, overwrites the packages of another key only while `accountKey` is the published one. */
-  async #save(
-    made: readonly OwnPackage[],
+  async store(
+    made: readonly StoredPackage[],
     keys: readonly VaultKey[],
     accountKey: string | undefined,
   ): Promise<void> {
@@ -113,18 +128,28 @@ export class OwnPackages {
       await this.take(entry, keys);
       const isForeign = entry !== undefined && entry.version !== this.#version;
       if (isForeign && accountKey !== undefined) await call('Keys.Put', { accountKey });
-      const held = [...this.#packages, ...made].slice(-KEPT_MAX);
-      const kept = held.map(({ ref, initKey, leafKey, keyNumber }): StoredPackage => {
-        return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];
-      });
+      const kept = [...this.#packages.map(encodePackage), ...made].slice(-KEPT_MAX);
       const sealed = await encryptEntry(PACKAGES, encodeJson(kept), keys[0] as VaultKey);
       try {
         this.#version = await vault.put(PACKAGES, sealed, entry?.version ?? 0);
-        this.#packages = held;
+        this.#packages = kept.map(decodePackage);
         return;
       } catch (error) {
         if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
       }
     }
   }
+}
+
+function encodePackage({ ref, initKey, leafKey, keyNumber }: OwnPackage): StoredPackage {
+  return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];
+}
+
+export function decodePackage([ref, initKey, leafKey, keyNumber]: StoredPackage): OwnPackage {
+  return {
+    ref: fromBase64(ref),
+    initKey: fromBase64(initKey),
+    leafKey: fromBase64(leafKey),
+    keyNumber,
+  };
 }

@@ -119,6 +119,31 @@ describe('a message that an unlinked device holds', () => {
   });
 });
 
+describe('a message to a user without key packages', () => {
+  it('reports why it waits, as do the messages behind it', async () => {
+    const fixture = new BrowserFixture('encryption');
+    const { server } = fixture.keys;
+    // SDKs up to 0.5.0 publish the account key before its key packages.
+    server.call(BO, 'b1', 'Keys.Put', { accountKey: 'AAAA' } as AnyRequest);
+    const answer = fixture.server.onRequest;
+    fixture.server.onRequest = (frame, connection) =>
+      frame.call?.method === 'Keys.Claim'
+        ? { error: { reason: 'KEYS_EXHAUSTED', retryAfterMs: 60_000 } }
+        : answer?.(frame, connection);
+    const e2ee = endToEnd({ packagesMax: 9 });
+    const { client } = await fixture.startBrowser({ e2ee });
+    await fixture.until(() => e2ee.state.get().phase === 'ready');
+    const waiting = { is: 'SENDING', step: 'queued', waitReason: 'KEYS_EXHAUSTED' };
+    const first = client.direct(BO).send(textContent('secret 1'));
+    await fixture.until(() => 'waitReason' in first.state.get());
+    const second = client.direct(BO).send(textContent('secret 2'));
+    await fixture.advance(10);
+    assert.deepEqual([first.state.get(), second.state.get()], [waiting, waiting]);
+    assert.equal(fixture.received.includes('secret'), false);
+    await client.stop();
+  });
+});
+
 describe('the standby', () => {
   for (const recoveryProblem of [undefined, 'invalidated'] as const)
     it(`${recoveryProblem ? 'loads the code to report' : 'loads no code without'} an invalidated recovery key`, async () => {

@@ -192,11 +192,12 @@ class LiveEncryptedConversations implements EncryptedConversations {
     return this.#readGate.check(id, range);
   }
 
-  seal(id: ConversationId, body: Body, { key }: EncryptOptions): Body | Promise<Body> {
+  seal(id: ConversationId, body: Body, options: EncryptOptions): Body | Promise<Body> {
     // Deletes are not encrypted, because the server must know what to erase.
     if (body.delete !== undefined) return body;
+    const { key } = options;
     const rejection = this.#rejections.get(key)?.reason;
-    const sealing = rejection === undefined ? { key } : { key, refusal: rejection };
+    const sealing = rejection === undefined ? options : { ...options, refusal: rejection };
     if (this.#isEncrypted(id)) this.#port?.markEncrypted(id);
     // The encryption layer decides whether to encrypt, because a server could falsely claim that the conversation is
     // unencrypted.

@@ -22,6 +22,7 @@ import {
   toRejection,
   getRetryAfterMs,
 } from '../protocol/errors.ts';
+import type { Reason } from '../protocol/reasons.ts';
 import { type HostPort, createEventContext } from '../host.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import {
@@ -103,6 +104,8 @@ export class Outbox {
   readonly #writes = new Set<Promise<void>>();
   /** Conversations whose pending sends are being checked against the server's rows. */
   readonly #comparing = new Set<ConversationId>();
+  /** Why a conversation's sends cannot be encrypted yet. */
+  readonly #waitReasons = new Map<ConversationId, Reason>();
 
   /** `former` is the outbox that was in use before this restart or tab takeover. Unsent messages keep their refs. */
   constructor(o: {
@@ -379,13 +382,24 @@ export class Outbox {
   #encryptEntry(entry: OutboxEntry): EncryptResult | Promise<EncryptResult> {
     const resolving = this.#content.resolveMentions?.(entry.conversationId, toBody(entry.action));
     if (resolving !== undefined) return this.#encryptResolved(entry, resolving);
-    const sealing = { key: entry.key };
-    const sealed = this.#content.seal(entry.conversationId, toBody(entry.action), sealing);
+    const sealed = this.#seal(entry, entry.action);
     if (!(sealed instanceof Promise)) return { entry, sealed };
     return sealed.then(
       (body) => ({ entry, sealed: body }),
       (error: unknown) => ({ entry, sealed: toFailure(toRejection(error)) }),
     );
+  }
+
+  #seal({ conversationId: id, key }: OutboxEntry, action: Action): Body | Promise<Body> {
+    const onWait = (reason?: Reason): void => {
+      if (this.#isStopped || this.#waitReasons.get(id) === reason) return;
+      if (reason === undefined) this.#waitReasons.delete(id);
+      else this.#waitReasons.set(id, reason);
+      for (const entry of this.machine.getEntries(id))
+        if (!entry.hasFiles) this.#publishState(entry.key);
+    };
+    const sealed = this.#content.seal(id, toBody(action), { key, onWait });
+    return sealed instanceof Promise ? sealed.finally(onWait) : sealed;
   }
 
   /** Returns the action unchanged after a disconnect, so that the lookup is repeated on the next connection. */
@@ -411,9 +425,9 @@ export class Outbox {
   async #encryptResolved(entry: OutboxEntry, resolving: Promise<Text>): Promise<EncryptResult> {
     try {
       const text = await resolving;
-      const { conversationId, key, action: old } = entry;
+      const old = entry.action;
       const action = 'content' in old ? { ...old, content: { ...old.content, text } } : old;
-      const sealed = await this.#content.seal(conversationId, toBody(action), { key });
+      const sealed = await this.#seal(entry, action);
       return { entry, action, sealed };
     } catch (error) {
       return { entry, sealed: toFailure(toRejection(error)) };
@@ -512,7 +526,9 @@ export class Outbox {
   #publishState(key: Key): void {
     const state = this.machine.getState(key);
     if (state === undefined) return;
-    this.refs.get(key)?.state.set(state);
+    const waitReason = this.#waitReasons.get(this.machine.entry(key)?.conversationId ?? '');
+    const isWaiting = waitReason && state.is === 'SENDING' && state.step === 'queued';
+    this.refs.get(key)?.state.set(isWaiting ? { ...state, waitReason } : state);
     if (state.is === 'SENDING' && state.step === 'uploading') this.#upload(key);
   }
 

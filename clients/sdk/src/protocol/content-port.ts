@@ -13,6 +13,8 @@ export interface EncryptOptions {
   readonly key: Key;
   /** Why the server rejected the previous ciphertext. Set if the keys changed in the meantime. */
   readonly refusal?: Reason;
+  /** Called while encryption waits for another user. */
+  readonly onWait?: ((reason: Reason) => void) | undefined;
 }
 
 export interface ContentPort {
