@@ -6,11 +6,13 @@ import type { BrowserContext } from 'playwright-core';
 const clickedActions = new Set<string>();
 export const repeatedActions: Set<string> = new Set();
 
-after('each double-clicked action acts once', () => {
-  if (clickedActions.size > 0)
-    process.stdout.write(`Double-clicked:\n  ${[...clickedActions].join('\n  ')}\n`);
-  assert.deepEqual([...repeatedActions], []);
-});
+// The mobile app's tests load this file outside Mocha.
+if ('after' in globalThis)
+  after('each double-clicked action acts once', () => {
+    if (clickedActions.size > 0)
+      process.stdout.write(`Double-clicked:\n  ${[...clickedActions].join('\n  ')}\n`);
+    assert.deepEqual([...repeatedActions], []);
+  });
 
 export async function doubleClickActions(context: BrowserContext): Promise<void> {
   await context.exposeFunction('reportAction', (action: string, isRepeated: boolean) => {

@@ -18,7 +18,7 @@ export type PhoneOptions = Omit<native.NativeOptions, 'modules'>;
 const PASSWORD = 'correct horse 2026';
 
 /** The functions of `expo-crypto` 58 that the SDK calls. Its sealed data is the nonce, the ciphertext and the tag. */
-function createExpoCrypto(onChunk: (bytes: number) => void) {
+export function createExpoCrypto(onChunk: (bytes: number) => void) {
   type Aad = { additionalData: Uint8Array };
   type Sealed = { nonce: Uint8Array; bytes: Uint8Array; tagBytes: number };
   const getName = (key: Uint8Array) => `aes-${key.length * 8}-gcm` as 'aes-256-gcm';

@@ -1,0 +1,10 @@
+/** A day with the app, from an invitation to a restart without a network. `CHAPTER` selects one chapter. */
+import { jest } from '@jest/globals';
+import { chapter } from './day.ts';
+
+const CHAPTERS = ['joining', 'talking', 'media', 'people', 'encryption', 'offline'];
+
+for (const name of process.env['CHAPTER']?.split(',') ?? CHAPTERS)
+  chapter(name, () => void jest.requireActual(`./day/${name}.ts`), {
+    signedIn: name !== 'joining',
+  });

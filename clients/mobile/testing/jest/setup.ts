@@ -1,0 +1,51 @@
+/** Makes Jest's sandbox resemble Hermes, and fails a test in which the app logs an error. */
+import { performance } from 'node:perf_hooks';
+import * as streams from 'node:stream/web';
+import { format, types } from 'node:util';
+import { afterEach } from '@jest/globals';
+
+for (const name of [
+  'DisplayNames',
+  'DurationFormat',
+  'ListFormat',
+  'RelativeTimeFormat',
+  'Segmenter',
+])
+  Reflect.deleteProperty(Intl, name);
+for (const name of ['BroadcastChannel', 'localStorage', 'sessionStorage', 'WebAssembly'])
+  Reflect.deleteProperty(globalThis, name);
+
+Object.assign(globalThis, {
+  // The app updates when a real server responds, which no `act` scope can enclose.
+  IS_REACT_ACT_ENVIRONMENT: false,
+  // The preset's mock records every call.
+  performance: { now: () => performance.now() },
+  // The bodies of Node's responses work only with Node's streams.
+  ReadableStream: streams.ReadableStream,
+  TransformStream: streams.TransformStream,
+  WritableStream: streams.WritableStream,
+});
+
+// Node's modules throw the errors of another realm.
+Object.defineProperty(Error, Symbol.hasInstance, {
+  value(this: ErrorConstructor, value: unknown): boolean {
+    const isInstance = Function.prototype[Symbol.hasInstance].call(this, value);
+    return isInstance || (this === Error && types.isNativeError(value));
+  },
+});
+
+const logged = new Set<string>();
+Object.assign(console, {
+  error: (...parts: unknown[]) =>
+    logged.add(
+      format(...parts)
+        .split('\n', 8)
+        .join('\n'),
+    ),
+});
+
+afterEach(() => {
+  const errors = [...logged].slice(0, 3);
+  logged.clear();
+  if (errors.length > 0) throw new Error(`The app logged an error:\n${errors.join('\n')}`);
+});

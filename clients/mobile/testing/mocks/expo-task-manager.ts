@@ -1,0 +1,2 @@
+/** No test wakes the app for a task. */
+export function defineTask(): void {}
