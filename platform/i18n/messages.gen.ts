@@ -105,4 +105,9 @@ export type Messages = {
     forwardedFrom: string;
     noLongerAvailable: string;
   };
+  appSignIn: {
+    title: string;
+    warning: string;
+    open: string;
+  };
 };

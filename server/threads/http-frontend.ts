@@ -47,6 +47,7 @@ import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 import { AssistantRoutes } from '../routes/assistant-routes.ts';
 import type { AssistantSettings } from '../../services/team/assistant/contract.ts';
 import type { ExportCalls } from '../../services/import-export/export-calls.ts';
+import { withAppSignIn } from '../routes/app-sign-in-page.ts';
 import { ExportPages } from '../routes/export-pages.ts';
 import { PieceUploads } from '../routes/piece-uploads.ts';
 import { FilePages } from '../routes/file-pages.ts';
@@ -334,15 +335,16 @@ export class HttpFrontend {
     return [...origins].flatMap((origin) => [origin, origin.replace('http', 'ws')]);
   }
 
-  #createStaticFiles(connectSources: () => readonly string[]): HttpPages | undefined {
-    const dir = this.#options.settings.webDir;
+  #createStaticFiles(connectSources: () => readonly string[]): HttpPages {
+    const { webDir: dir, publicUrl } = this.#options.settings;
     const files = new StaticFiles({
       dir,
       connectSources,
       fileSources: this.#options.settings.fileOrigins,
     });
-    if (existsSync(`${dir}.status`)) return new BuildPage(`${dir}.status`, files);
-    return existsSync(join(dir, 'index.html')) ? files : undefined;
+    if (existsSync(`${dir}.status`))
+      return withAppSignIn(publicUrl, new BuildPage(`${dir}.status`, files));
+    return withAppSignIn(publicUrl, existsSync(join(dir, 'index.html')) ? files : undefined);
   }
 
   #createHttpRouter(

@@ -15,7 +15,12 @@ import {
   type ProviderIdentity,
   type SyncGroups,
 } from './provider.ts';
-import { checkReturnUrl, type RedirectRules } from './redirects.ts';
+import {
+  APP_RETURN_URL,
+  APP_STATE_PREFIX,
+  checkReturnUrl,
+  type RedirectRules,
+} from './redirects.ts';
 import type { ProviderStep, Steps } from './steps.ts';
 
 export interface ProviderSignInOptions {
@@ -47,7 +52,7 @@ export class ProviderSignIn {
     const returnUrl = checkReturnUrl(request.returnUrl, rules);
     const provider = this.#requireProvider();
     const secrets = {
-      state: generateSecret(),
+      state: (request.returnUrl === APP_RETURN_URL ? APP_STATE_PREFIX : '') + generateSecret(),
       nonce: generateSecret(),
       verifier: generateSecret(),
     };

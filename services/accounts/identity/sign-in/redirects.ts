@@ -7,6 +7,13 @@ export interface RedirectRules {
   readonly allowedOrigins: readonly string[];
 }
 
+/** The path of the redirect URI that operators register with the provider. */
+export const RETURN_PATH = '/sign-in';
+/** The mobile app's return URL. The provider redirects to `RETURN_PATH`, which recognizes the state's prefix. */
+export const APP_RETURN_URL = 'parley://sign-in';
+/** Other states are base64url, which has no dot. */
+export const APP_STATE_PREFIX = 'app.';
+
 const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
 /**
@@ -17,6 +24,10 @@ export function checkReturnUrl(
   returnUrl: string,
   { publicUrl, allowedOrigins }: RedirectRules,
 ): string {
+  if (returnUrl === APP_RETURN_URL) {
+    if (publicUrl !== '') return new URL(RETURN_PATH, publicUrl).href;
+    throw badReturnUrlError('single sign-on from the mobile app requires PARLEY_PUBLIC_URL');
+  }
   const url = URL.canParse(returnUrl) ? new URL(returnUrl) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
     throw badReturnUrlError('returnUrl is not a valid page URL');

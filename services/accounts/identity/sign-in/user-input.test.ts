@@ -75,12 +75,19 @@ describe('sign-in input', () => {
       checkReturnUrl('https://chat.example.org/sign-in?x=1#y', pages),
       'https://chat.example.org/sign-in',
     );
+    assert.equal(checkReturnUrl('parley://sign-in', pages), 'https://chat.example.org/sign-in');
+    const withoutUrl = { ...pages, publicUrl: '' };
+    assert.equal(
+      catchReason(() => checkReturnUrl('parley://sign-in', withoutUrl)),
+      'BAD_FIELD',
+    );
     for (const url of ['https://app.example/back', 'http://127.0.0.1:7000/', 'http://localhost/'])
       assert.equal(getReason(url), undefined, url);
     for (const url of [
       'https://chat.example.org.evil.example/',
       'http://chat.example.org/',
       'javascript:1',
+      'parley://other',
       '',
     ])
       assert.equal(getReason(url), 'BAD_FIELD', url);
