@@ -17,7 +17,7 @@ import { AuthGate } from './account/auth-gate.tsx';
 import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
 import { isProviderRedirect } from './account/provider-return.ts';
 import type { AccountWarning } from './account/second-account.tsx';
-import { invitesOtherAccount, readInviteParam } from './account/signup-policy.ts';
+import { invitesOtherAccount, readInviteParam } from '@parley/sdk/internal';
 import { SignedIn } from './account/signed-in.tsx';
 import { useWorkspace } from './account/workspace.ts';
 import { Splash } from './art/splash.tsx';

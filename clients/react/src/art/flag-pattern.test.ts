@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { deriveFlag, getInvitedGroupId, HUES, PATTERNS } from './flag-pattern.ts';
+import { getInvitedGroupId } from '@parley/sdk/internal';
+import { deriveFlag, HUES, PATTERNS } from './flag-pattern.ts';
 
 /** Returns the last four base32 characters of an ID that ends in these two bytes. */
 function encodeIdSuffix(second: number, last: number): string {

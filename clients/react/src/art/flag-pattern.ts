@@ -26,17 +26,6 @@ interface Flag {
   readonly hue: number;
 }
 
-const CODE_CHARACTERS = 39;
-const SECRET_CHARACTERS = 13;
-
-/**
- * Returns the group ID for an invitation, so that the invitation can show the group's flag. The link ends with the
- * invitation code, and the code starts with the group ID.
- */
-export function getInvitedGroupId(invitation: string): string {
-  return `cnv_${invitation.trim().toLowerCase().slice(-CODE_CHARACTERS, -SECRET_CHARACTERS)}`;
-}
-
 const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 
 export function deriveFlag(id: string): Flag {

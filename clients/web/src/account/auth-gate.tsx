@@ -4,12 +4,18 @@ import type { Auth, SignUp } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import type { SignInValues } from './form-validation.ts';
-import { parseJoinCode, leaveJoinPage } from './join-link.ts';
+import {
+  parseJoinCode,
+  handleSignIn,
+  type SignInStep,
+  hasSignupParam,
+  readInviteParam,
+  readUsernameParam,
+} from '@parley/sdk/internal';
+import { leaveJoinPage } from './join-link.ts';
 import { saveUsername, readUsername } from './session-store.ts';
-import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 import { leaveResetPage, parseResetTicket } from './reset-link.ts';
 import { SignIn, type SignInProps } from './sign-in.tsx';
-import { hasSignupParam, readInviteParam, readUsernameParam } from './signup-policy.ts';
 import { useSignupPolicy } from './use-signup-policy.ts';
 
 const InvitePage = lazy(async () => ({ default: (await import('./invite-page.tsx')).InvitePage }));

@@ -6,7 +6,7 @@ import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { AuthForm } from './auth-form.tsx';
-import { handleSignIn, type SignInStep } from './sign-in-result.ts';
+import { handleSignIn, type SignInStep } from '@parley/sdk/internal';
 
 interface ForgotPasswordProps {
   readonly auth: Auth;

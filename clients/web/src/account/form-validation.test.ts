@@ -7,7 +7,7 @@ import {
   readInviteParam,
   parsePolicy,
   readUsernameParam,
-} from './signup-policy.ts';
+} from '@parley/sdk/internal';
 import { compileCatalog } from '@parley/react/internal/i18n/catalog.ts';
 import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
 import { setLanguage } from '@parley/react/internal/i18n/strings.ts';

@@ -1,4 +1,5 @@
 /** Validates the sign-in form's values before they are sent, and maps server errors to form errors. */
+import { EMAIL, USERNAME } from '@parley/sdk/internal';
 import { countCodePoints } from '@parley/react/internal/text/form-text.ts';
 import {
   getInvalidField,
@@ -28,20 +29,8 @@ export interface FormError {
   readonly text: string;
 }
 
-const USERNAME = /^[a-z0-9._-]{3,50}$/;
-/** This only catches typos. The server does the real validation. */
-export const EMAIL: RegExp = /^[^\s@]+@[^\s@]+$/;
 const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
-
-export function suggestUsername(displayName: string): string {
-  const plain = displayName.slice(0, 100).normalize('NFKD').toLowerCase().replace(/ß/g, 'ss');
-  const name = plain
-    .trim()
-    .replace(/[\p{M}'’.]/gu, '')
-    .replace(/\s+/g, '.');
-  return USERNAME.test(name) ? name : '';
-}
 
 export function validateForm({
   mode,

@@ -3,7 +3,7 @@ import type { InvitePreview, User } from '@parley/sdk';
 import { type ReactNode, useEffect, useId, useState } from 'react';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
+import { getInvitedGroupId } from '@parley/sdk/internal';
 import { Splash } from '../art/splash.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';

@@ -3,11 +3,13 @@ import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AuthForm } from './auth-form.tsx';
-import { readInviteParam, readUsernameParam, type SignupPolicy } from './signup-policy.ts';
-
-const ENDED_STATES = ['used', 'expired', 'invalid'] as const;
-type EndedState = (typeof ENDED_STATES)[number];
-const DEADLINE_MS = 5_000;
+import {
+  checkInvite,
+  type EndedInvite,
+  readInviteParam,
+  readUsernameParam,
+  type SignupPolicy,
+} from '@parley/sdk/internal';
 
 export function LinkCheck({
   terms,
@@ -16,10 +18,13 @@ export function LinkCheck({
   readonly terms: SignupPolicy;
   readonly onDone: () => void;
 }): ReactNode {
-  const [state, setState] = useState<EndedState>();
+  const [state, setState] = useState<EndedInvite>();
   const showForm = useEffectEvent(onDone);
   useEffect(() => {
-    void fetchEndedState().then((ended) => (ended === undefined ? showForm() : setState(ended)));
+    const { origin, search } = location;
+    void checkInvite(origin, readInviteParam(search) ?? '', readUsernameParam(search)).then(
+      (ended) => (ended === undefined ? showForm() : setState(ended)),
+    );
   }, []);
   if (state === undefined) return <Splash />;
   const leave = (search: string): void => {
@@ -37,24 +42,4 @@ export function LinkCheck({
       {...(canSignUp && { onBack: () => leave('') })}
     />
   );
-}
-
-/** Also returns undefined if the check fails, because the sign-up itself validates the code. */
-async function fetchEndedState(): Promise<EndedState | undefined> {
-  const { search } = location;
-  try {
-    const response = await fetch('/v1/auth/invite', {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({
-        inviteCode: readInviteParam(search),
-        username: readUsernameParam(search),
-      }),
-      signal: AbortSignal.timeout(DEADLINE_MS),
-    });
-    const { state } = (await response.json()) as { state?: string };
-    return ENDED_STATES.find((ended) => ended === state);
-  } catch {
-    return undefined;
-  }
 }

@@ -9,7 +9,7 @@ import { Field } from '@parley/react/internal/ui/field.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { AuthForm } from './auth-form.tsx';
-import { handleSignIn, type SignInStep } from './sign-in-result.ts';
+import { handleSignIn, type SignInStep } from '@parley/sdk/internal';
 import { requestPasskey } from './passkey.ts';
 import { RecoveryCodes } from './recovery-codes.tsx';
 

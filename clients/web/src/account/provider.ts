@@ -5,7 +5,8 @@ import { getMetadata, getReason } from '@parley/react/internal/text/reason-text.
 import { readSession, saveUsername } from './session-store.ts';
 import { PENDING_SIGN_IN_KEY, RETURN_PATH } from './provider-return.ts';
 import type { AccountWarning } from './second-account.tsx';
-import { fetchSignupPolicy, invitesOtherAccount } from './signup-policy.ts';
+import { invitesOtherAccount } from '@parley/sdk/internal';
+import { fetchSignupPolicy } from './signup-policy.ts';
 
 /** A day allows for a wrong clock, and for the wait between an approval and the first sign-in. */
 const NEW_ACCOUNT_MS = 86_400_000;

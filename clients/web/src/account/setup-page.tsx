@@ -13,7 +13,8 @@ import {
 import { AuthForm } from './auth-form.tsx';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
-import { EMAIL, type SignInValues } from './form-validation.ts';
+import { EMAIL } from '@parley/sdk/internal';
+import { type SignInValues } from './form-validation.ts';
 import { LogoField, toBase64 } from './logo-field.tsx';
 import { refreshWorkspace, SETUP_KEY } from './workspace.ts';
 

@@ -7,7 +7,7 @@ import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import type { FormError } from './form-validation.ts';
 import { requestPasskey, hasPasskeys } from './passkey.ts';
-import type { SignupPolicy } from './signup-policy.ts';
+import type { SignupPolicy } from '@parley/sdk/internal';
 
 interface SignInAlternativesProps {
   readonly auth: Auth;

@@ -7,16 +7,16 @@ import { Brand } from '../art/brand.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
 import {
-  type SignInValues,
   suggestUsername,
-  validateForm,
-  type FormError,
-  toFormError,
-} from './form-validation.ts';
+  extractInviteCode,
+  getEmailCheck,
+  readEmailParam,
+  type SignupPolicy,
+} from '@parley/sdk/internal';
+import { type SignInValues, validateForm, type FormError, toFormError } from './form-validation.ts';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
-import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
 import { getPlatform, isAppInstalled } from './install-offer.ts';
 import { SignInAlternatives } from './sign-in-alternatives.tsx';
@@ -220,15 +220,11 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
   );
 }
 
-/**
- * Returns undefined unless the address is verified before the account is created. An invitation replaces the sign-up
- * check, but not the rule about domains.
- */
+/** Returns undefined unless the address is verified before the account is created. */
 function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
-  if (terms.signupDomains.length > 0)
-    return strings.emailOf(terms.signupDomains.join(` ${strings.or} `));
-  if (terms.emails && readEmailParam(location.search)) return strings.emailNotes.email;
-  return isInvited || !terms.emails ? undefined : terms.check && strings.emailNotes[terms.check];
+  const check = getEmailCheck(terms, isInvited, readEmailParam(location.search));
+  if (check === 'domains') return strings.emailOf(terms.signupDomains.join(` ${strings.or} `));
+  return check && strings.emailNotes[check];
 }
 
 function getIntroText({ isFirst }: SignupPolicy): string {

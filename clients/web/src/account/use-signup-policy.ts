@@ -1,6 +1,7 @@
 /** Loads the server's sign-up policy for a component. */
 import { useEffect, useState } from 'react';
-import { FALLBACK_POLICY, fetchSignupPolicy, type SignupPolicy } from './signup-policy.ts';
+import { FALLBACK_POLICY, type SignupPolicy } from '@parley/sdk/internal';
+import { fetchSignupPolicy } from './signup-policy.ts';
 
 /** Kept short because the user is waiting for the page. */
 const FALLBACK_AFTER_MS = 1_500;

@@ -2,7 +2,7 @@
 import { type ReactNode, useId, useRef, useState } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
-import { parseJoinCode } from '../account/join-link.ts';
+import { parseJoinCode } from '@parley/sdk/internal';
 import { ShareLink } from '../account/share-link.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AdminError, getErrorText, useAdmin } from './admin-client.ts';

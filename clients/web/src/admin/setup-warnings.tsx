@@ -1,6 +1,6 @@
 /** Warns about missing backups, TLS, email and spam protection, and links to the settings that enable them. */
 import type { ReactNode } from 'react';
-import type { SignupPolicy } from '../account/signup-policy.ts';
+import type { SignupPolicy } from '@parley/sdk/internal';
 import { adminStrings } from './admin-strings.ts';
 import type { ListBackupsResponse, ServerStatus, Setting } from './contract.ts';
 import { buildLink } from './route.ts';

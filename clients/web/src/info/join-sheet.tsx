@@ -5,7 +5,7 @@ import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
 import { GroupPreview } from '../account/invite-page.tsx';
 import { takePendingJoin } from '../account/pending-join.ts';
 import { useInvitation } from '../account/use-invitation.ts';
-import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
+import { getInvitedGroupId } from '@parley/sdk/internal';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
