@@ -1,10 +1,9 @@
 import { registerRootComponent } from 'expo';
 import { I18nManager } from 'react-native';
 import { App } from './app.tsx';
-import { getDirection } from './i18n/languages.ts';
-import { language } from './i18n/strings.ts';
 
-// A change of direction takes effect at the next start.
-I18nManager.allowRTL(getDirection(language) === 'rtl');
-I18nManager.forceRTL(getDirection(language) === 'rtl');
+// The system mirrors the layout for a right-to-left language before JavaScript starts. These two settings persist and
+// apply only at the next start, so an override would lag behind a change of language. Earlier versions stored one.
+I18nManager.allowRTL(true);
+I18nManager.forceRTL(false);
 registerRootComponent(App);

@@ -7,6 +7,7 @@ import * as Keychain from 'expo-secure-store';
 import * as SQLite from 'expo-sqlite';
 import { AppState, Platform } from 'react-native';
 import { ParleyDevice } from '../../modules/parley-device/index.ts';
+import { encryption } from '../encryption/create-encryption';
 import { createPush } from '../push/create-push';
 
 /** Browsers have no secure storage. The web build exists for development and tests. */
@@ -16,12 +17,13 @@ const WEB_STORAGE: NativeModules['SecureStore'] = {
   setItemAsync: async (key, value) => localStorage.setItem(key, value),
   deleteItemAsync: async (key) => localStorage.removeItem(key),
 };
-const SecureStore = Platform.OS === 'web' ? WEB_STORAGE : Keychain;
+export const SecureStore = Platform.OS === 'web' ? WEB_STORAGE : Keychain;
 
 export const account = new PasswordAccount({
   modules: { AppState, Crypto, Network, ParleyDevice, Platform, SecureStore, SQLite },
   push: createPush,
   files: expoFiles(FileSystem),
+  ...(encryption && { e2ee: encryption }),
   deviceName: `Parley for ${Platform.select({ ios: 'iOS', android: 'Android', default: 'mobile' })}`,
   // Installed apps have their data in these files.
   databases: { messages: 'messages.db', items: 'app.db' },

@@ -10,14 +10,19 @@ interface AvatarProps {
   readonly name: string;
   readonly peer?: string | undefined;
   readonly picture?: string | undefined;
+  /** Replaces `picture` for a group that the user has not joined. */
+  readonly pictureUrl?: string | undefined;
   readonly size?: number;
 }
 
 const COLORS = ['#0a6670', '#3558b8', '#7a45a8', '#a8386b', '#a34d12', '#2f7035'];
 
-export function Avatar({ id, name, peer, picture, size = 52 }: AvatarProps) {
+export function Avatar({ id, name, peer, picture, pictureUrl, size = 52 }: AvatarProps) {
   const { url } = useSession();
   const mediaId = usePerson(peer)?.pictureMediaId ?? picture;
+  const uri = pictureUrl
+    ? new URL(pictureUrl, url).href
+    : mediaId && `${url}/v1/pictures/${mediaId}`;
   const hash = Array.from(peer ?? id).reduce((sum, character) => sum + character.charCodeAt(0), 0);
   const initials = name
     .split(/\s+/, 2)
@@ -35,9 +40,7 @@ export function Avatar({ id, name, peer, picture, size = 52 }: AvatarProps) {
       <Text allowFontScaling={false} style={[styles.initials, { fontSize: size * 0.38 }]}>
         {initials}
       </Text>
-      {mediaId ? (
-        <Image source={{ uri: `${url}/v1/pictures/${mediaId}` }} style={StyleSheet.absoluteFill} />
-      ) : null}
+      {uri ? <Image source={{ uri }} style={StyleSheet.absoluteFill} /> : null}
     </View>
   );
 }

@@ -1,29 +1,37 @@
 /** Checks that an address belongs to a Parley server before the app sends a password to it. */
+import { parsePolicy, type SignupPolicy } from '@parley/sdk/internal';
 import { Platform } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 
 const TIMEOUT_MS = 15_000;
 const LOCAL_NETWORK_HINT = Platform.OS === 'ios' ? ` ${strings.localNetworkHint}` : '';
 
-interface Meta {
-  readonly features?: unknown;
-  readonly signIn?: { readonly passwords?: boolean };
+export interface ServerInfo {
+  readonly url: string;
+  readonly features: readonly string[];
+  readonly policy: SignupPolicy;
+  /** The workspace's name. Any server can claim any name, so show the host too. */
+  readonly name?: string | undefined;
+  readonly isTeam: boolean;
 }
 
-/** Returns the server's origin, or rejects with a message for the user. */
-export async function findServer(address: string): Promise<string> {
-  const text = address.includes('://') ? address.trim() : `https://${address.trim()}`;
-  if (!/^https?:\/\/\S+$/i.test(text) || !URL.canParse(text)) throw new Error(strings.badAddress);
-  const { origin, host, protocol } = new URL(text);
-  const response = await fetch(`${origin}/v1/meta`, {
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch(() => {
-    const hint = protocol === 'http:' ? strings.httpHint : strings.httpsHint;
-    throw new Error(`${strings.unreachable(origin)}${LOCAL_NETWORK_HINT} ${hint}`);
-  });
+/** Rejects with a message for the user. */
+export async function fetchServer(url: string): Promise<ServerInfo> {
+  const { host, protocol } = new URL(url);
+  const get = (path: string): Promise<Response> =>
+    fetch(url + path, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
+      const hint = protocol === 'http:' ? strings.httpHint : strings.httpsHint;
+      throw new Error(`${strings.unreachable(url)}${LOCAL_NETWORK_HINT} ${hint}`);
+    });
+  const [response, workspace] = await Promise.all([get('/v1/meta'), get('/v1/workspace')]);
   if (response.status >= 500) throw new Error(strings.serverUnavailable(host));
-  const meta = (await response.json().catch(() => null)) as Meta | null;
-  if (!Array.isArray(meta?.features)) throw new Error(strings.notParley(host));
-  if (meta.signIn?.passwords === false) throw new Error(strings.ssoRequired);
-  return origin;
+  const meta = await readJson(response);
+  const { features } = meta;
+  if (!Array.isArray(features)) throw new Error(strings.notParley(host));
+  const { name, isTeam = false } = await readJson(workspace);
+  return { url, features, policy: parsePolicy(meta), name, isTeam };
+}
+
+async function readJson(response: Response): Promise<Partial<ServerInfo>> {
+  return ((await response.json().catch(() => null)) as Partial<ServerInfo> | null) ?? {};
 }

@@ -82,7 +82,11 @@ export function IconButton({ icon, label, kind, onPress }: ButtonProps & { icon:
   );
 }
 
-export function Field({ label, ...props }: TextInputProps & { label: string }) {
+export function Field({
+  label,
+  note,
+  ...props
+}: TextInputProps & { label: string; note?: string }) {
   const colors = useColors();
   return (
     <View style={{ gap: 6 }}>
@@ -97,6 +101,11 @@ export function Field({ label, ...props }: TextInputProps & { label: string }) {
         style={[styles.field, { color: colors.text, backgroundColor: colors.field }]}
         {...props}
       />
+      {note !== undefined && (
+        <Label size="small" color="muted">
+          {note}
+        </Label>
+      )}
     </View>
   );
 }

@@ -20,6 +20,8 @@ export interface PasswordAccountState {
   /** The most recently used server. */
   readonly url?: string | undefined;
   readonly session?: NativeSession;
+  /** Sends requests as the session's user, such as `deleteAccount`. Do not sign in or out with it. */
+  readonly auth?: Auth | undefined;
 }
 
 /** Create one instance, outside your components. */
@@ -28,6 +30,8 @@ export class PasswordAccount {
   readonly #slots: StorageSlots;
   readonly #sessions: SessionStore;
   #session: DeviceSession | undefined;
+  #auth: Auth | undefined;
+  #chosenUrl: string | undefined;
   #loading: Promise<PasswordAccountState> | undefined;
 
   constructor(options: PasswordAccountOptions) {
@@ -46,9 +50,17 @@ export class PasswordAccount {
 
   /** Sign in with the result, and then call `load`. Signs out first, so that no other server receives the stored tokens. */
   async chooseServer(url: string): Promise<Auth> {
+    this.#chosenUrl = url;
     await this.signOut({ keepUnsent: true });
     await this.#slots.settings.writeSetting('server', url);
-    return this.#createAuth(url);
+    return this.#createAuth(url, {
+      load: async () => (this.#chosenUrl === url ? this.#sessions.load() : undefined),
+      save: async (session) => {
+        if (this.#chosenUrl !== url)
+          throw new ClientError('STEP_EXPIRED', 'another server was chosen: sign in there');
+        await this.#sessions.save(session);
+      },
+    });
   }
 
   async signOut({ keepUnsent = false }: { keepUnsent?: boolean } = {}): Promise<void> {
@@ -81,7 +93,8 @@ export class PasswordAccount {
           this.#session = undefined;
           await this.#slots.select(owner);
         }
-        return { url, session: (this.#session ??= await this.#startSession(url)) };
+        this.#session ??= await this.#startSession(url);
+        return { url, session: this.#session, auth: this.#auth };
       }
     } catch (error) {
       // A session that ended before the client's first start can never be resumed.
@@ -94,7 +107,7 @@ export class PasswordAccount {
   }
 
   async #startSession(url: string): Promise<DeviceSession> {
-    const auth = this.#createAuth(url);
+    const auth = (this.#auth = this.#createAuth(url));
     const { storage } = await this.#slots.readCurrent();
     const session = new DeviceSession(this.#options, storage, {
       url,
@@ -105,9 +118,9 @@ export class PasswordAccount {
     return session;
   }
 
-  #createAuth(url: string): Auth {
+  #createAuth(url: string, sessions: SessionStore = this.#sessions): Auth {
     const device = { name: this.#options.deviceName, platform: this.#options.modules.Platform.OS };
-    return createAuth({ url, sessions: this.#sessions, device });
+    return createAuth({ url, sessions, device });
   }
 }
 

@@ -1,0 +1,126 @@
+/** Opens an invitation for a user who is signed in. */
+import { getInvitedGroupId } from '@parley/sdk/internal';
+import { useClient, useConnection, useInfo, useMe } from '@parley/sdk/react';
+import { useCallback, useEffect, useState } from 'react';
+import { useServerInfo } from '../account/server-info.ts';
+import { useAccountActions, useSession } from '../account/session-context.ts';
+import { strings } from '../i18n/strings.ts';
+import { Hero } from '../people/hero.tsx';
+import { openChat, type ScreenProps, useRoutes } from '../routes.ts';
+import { SignOutSheet } from '../settings/sign-out-sheet.tsx';
+import { Button, Field } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { EmptyState, ErrorText, Form, Header, Screen, Spinner } from '../ui/screen.tsx';
+import { useRequest } from '../ui/use-request.ts';
+import { holdInvitation, takeAcceptance } from './incoming-links.ts';
+import { parseLink } from './parse-link.ts';
+import { ScanButton } from './scan-button.tsx';
+
+const BARE_CODE = /^[\da-z]{39}$/i;
+
+export function InvitationScreen({ navigation, route }: ScreenProps<'invitation'>) {
+  const { url } = useSession();
+  const text = route.params?.link ?? '';
+  const link = parseLink(text);
+  const body = !link?.isInvitation ? (
+    <LinkForm key={text} rejected={text} onLink={(next) => navigation.setParams({ link: next })} />
+  ) : link.url !== url ? (
+    <SwitchAccount link={text} url={link.url} text={strings.otherServer(new URL(url).host)} />
+  ) : link.groupCode === undefined ? (
+    <SwitchAccount link={text} url={url} text={strings.alreadySignedIn} />
+  ) : (
+    <JoinGroup key={text} link={text} code={link.groupCode} />
+  );
+  return (
+    <Screen>
+      <Header title={strings.invitation} onBack={() => navigation.goBack()} />
+      {body}
+    </Screen>
+  );
+}
+
+function LinkForm({ rejected, onLink }: { rejected: string; onLink: (link: string) => void }) {
+  const { url } = useSession();
+  const [text, setText] = useState(rejected);
+  const [isRejected, setRejected] = useState(rejected !== '');
+  const open = (input: string): void => {
+    const link = BARE_CODE.test(input.trim()) ? `${url}/join/${input.trim()}` : input;
+    if (parseLink(link)?.isInvitation) onLink(link);
+    else setRejected(true);
+  };
+  return (
+    <Form>
+      <Field
+        label={strings.linkOrCode}
+        inputMode="url"
+        value={text}
+        onChangeText={setText}
+        onSubmitEditing={() => open(text)}
+      />
+      <ErrorText text={isRejected ? strings.notAnInvitation : undefined} />
+      <Button label={strings.continue} kind="primary" onPress={() => open(text)} />
+      <ScanButton onScan={open} />
+    </Form>
+  );
+}
+
+/** The app holds one account at a time. It does not contact the other server before the user signs out. */
+function SwitchAccount({ link, url, text }: { link: string; url: string; text: string }) {
+  const [isConfirming, setConfirming] = useState(false);
+  return (
+    <EmptyState title={strings.invitationTo(new URL(url).host)} text={text}>
+      <Button label={strings.signOutToAccept} onPress={() => setConfirming(true)} />
+      {isConfirming && (
+        <SignOutSheet onSignOut={() => holdInvitation(link)} onClose={() => setConfirming(false)} />
+      )}
+    </EmptyState>
+  );
+}
+
+function JoinGroup({ link, code }: { link: string; code: string }) {
+  const { url } = useSession();
+  const { auth } = useAccountActions();
+  const client = useClient();
+  const navigation = useRoutes();
+  const isTeam = useServerInfo()?.isTeam === true;
+  const isGuest = useMe().kind === 'guest';
+  const isLive = useConnection().phase === 'live';
+  const [isAccepted, setAccepted] = useState(false);
+  const { run, isBusy, error } = useAction();
+  const preview = useRequest(useCallback(() => auth.invitation(code), [auth, code]));
+  const id = getInvitedGroupId(code);
+  // `conversation` throws for a malformed ID, and accepts an empty one.
+  const { kind, role } = useInfo(client.conversation(preview.value ? id : ''));
+  const isMember = kind === 'group' && role !== undefined;
+  const join = (): void =>
+    run(async () => openChat(navigation, { conversationId: (await client.join(code)).id }));
+  useEffect(() => {
+    if (takeAcceptance(link)) setAccepted(true);
+  }, [link]);
+  useEffect(() => {
+    if (isMember) openChat(navigation, { conversationId: id });
+    else if (isAccepted && isLive && !isGuest && preview.value) join();
+  }, [isMember, isAccepted, isLive, preview.value]);
+
+  if (preview.errorText !== undefined)
+    return (
+      <EmptyState title={strings.invitationFailed} text={preview.errorText}>
+        <Button label={strings.tryAgain} onPress={preview.reload} />
+      </EmptyState>
+    );
+  if (preview.value === undefined || (isGuest && isAccepted)) return <Spinner />;
+  if (isGuest) return <SwitchAccount link={link} url={url} text={strings.guestNote} />;
+  const { memberCount, encrypted, pictureUrl } = preview.value;
+  const name = preview.value.name || (encrypted ? strings.endToEndEncrypted : strings.conversation);
+  return (
+    <Form>
+      <Hero
+        {...{ id, name, pictureUrl }}
+        title={name}
+        lines={[new URL(url).host, strings.invitedTo(memberCount, isTeam)]}
+      />
+      <ErrorText text={error} />
+      <Button label={strings.join} kind="primary" isBusy={isBusy} onPress={join} />
+    </Form>
+  );
+}

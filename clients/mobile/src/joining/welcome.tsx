@@ -1,0 +1,59 @@
+/** The first screen, which takes a server's address or an invitation. */
+import { useEffect, useRef, useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { Field } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { listenForInvitations } from './incoming-links.ts';
+import { type Destination, openServer } from './open-server.ts';
+import { parseLink, unwrapLink } from './parse-link.ts';
+import { ScanButton } from './scan-button.tsx';
+import { SignIn } from './sign-in.tsx';
+import { Step } from './step.tsx';
+
+interface WelcomeProps {
+  readonly url: string | undefined;
+  readonly notice: string | undefined;
+  readonly onDone: () => void;
+}
+
+export function Welcome({ url = '', notice, onDone }: WelcomeProps) {
+  const [text, setText] = useState(url);
+  const [destination, setDestination] = useState<Destination>();
+  const action = useAction();
+  // A link can arrive during a lookup, and the latest one must choose the server.
+  const queue = useRef<Promise<unknown>>(Promise.resolve());
+  const open = (input: string): void => {
+    setText(unwrapLink(input));
+    setDestination(undefined);
+    action.run(async () => {
+      const link = parseLink(input);
+      if (link === undefined) throw new Error(strings.badAddress);
+      const opening = queue.current.then(() => openServer(link));
+      const settled = (queue.current = opening.catch(() => undefined));
+      const found = await opening;
+      if (queue.current === settled) setDestination(found);
+    }, input);
+  };
+  useEffect(() => listenForInvitations(open), []);
+  if (destination !== undefined)
+    return <SignIn {...destination} onBack={() => setDestination(undefined)} onDone={onDone} />;
+  return (
+    <Step
+      title={strings.welcomeToParley}
+      hint={notice ?? strings.addressHint}
+      action={action}
+      submit={strings.continue}
+      onSubmit={() => open(text)}
+      footer={<ScanButton onScan={open} />}
+    >
+      <Field
+        label={strings.addressOrLink}
+        placeholder="chat.example.com"
+        inputMode="url"
+        value={text}
+        onChangeText={setText}
+        onSubmitEditing={() => open(text)}
+      />
+    </Step>
+  );
+}
