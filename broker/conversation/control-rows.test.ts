@@ -48,7 +48,7 @@ describe('an edit', () => {
     assert.deepEqual(direct.shard.machine.getOverlay(direct.id, 1), applied.overlay.value);
   });
 
-  it('is allowed only for the sender, within the edit window and a limited number of times (R241, CONTRACT §9 case 35)', () => {
+  it('is allowed only for the sender, within the edit window and a limited number of times (R241, case 35)', () => {
     const direct = new DirectFixture();
     direct.shard.settings({ editWindowMs: 48 * HOUR_MS, editsMax: 2 });
     const { a, b, shard } = direct;
@@ -129,7 +129,7 @@ describe('an edit', () => {
 });
 
 describe('a delete', () => {
-  it('erases the content and edits, and lists the edit rows whose bodies are erased too (R241, CONTRACT §9 case 36)', () => {
+  it('erases the content and edits, and lists the edit rows whose bodies are erased too (R241, case 36)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
     direct.send(direct.a, buildEdit(1, 'first'));
@@ -146,7 +146,7 @@ describe('a delete', () => {
     assert.equal(direct.shard.machine.view(direct.id)?.overlayCount, 1);
   });
 
-  it('returns the original sequence when repeated, appends no row, and consumes its number (CONTRACT §5)', () => {
+  it('returns the original sequence when repeated, appends no row, and consumes its number', () => {
     const direct = new DirectFixture();
     const { shard, a } = direct;
     direct.send(a);
@@ -228,7 +228,7 @@ describe('a reaction', () => {
     assert.equal(shard.machine.view(id)?.overlayCount, 1);
   });
 
-  it('appends no row when it is repeated or removes a reaction that does not exist (CONTRACT §9 case 37)', () => {
+  it('appends no row when it is repeated or removes a reaction that does not exist (case 37)', () => {
     const direct = createDirect();
     const { a, b } = direct;
     direct.send(a);

@@ -47,7 +47,7 @@ describe('a group invitation', () => {
     assert.equal(getSequence(shard.accept(id, ANN)), 2);
   });
 
-  it('admits only one of two users if it is single-use (CONTRACT §9 case 50)', () => {
+  it('admits only one of two users if it is single-use (case 50)', () => {
     const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { usesMax: 1 });
     shard.accept(id, ANN);

@@ -530,7 +530,7 @@ describe('the conversation machine', () => {
     [4, 'members in the header'],
     [20, 'members in pages'],
   ] as const)
-    it(`${title} (${where}; R036, R138, R139, R140, G2, G3, G5, G6; CONTRACT §9 cases 17, 43, 45)`, () => {
+    it(`${title} (${where}; R036, R138, R139, R140; cases 17, 43, 45)`, () => {
       fc.assert(
         fc.property(fc.array(step, { minLength: 1, maxLength: 200, size: 'max' }), (steps) => {
           const trio = new ModelFixture(membersMax);

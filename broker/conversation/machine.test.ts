@@ -159,7 +159,7 @@ describe('residency', () => {
 });
 
 describe('applying', () => {
-  it('never lets timestamps decrease within a conversation (CONTRACT §9 case 18)', () => {
+  it('never lets timestamps decrease within a conversation (case 18)', () => {
     const direct = new DirectFixture();
     const first = direct.send(direct.a);
     direct.shard.nowMs -= 60_000;

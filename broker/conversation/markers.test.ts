@@ -15,7 +15,7 @@ import {
 } from './test-kit.ts';
 
 describe('a read or delivery marker', () => {
-  it('only moves forward and is clamped to the head (R015, CONTRACT §9 case 45)', () => {
+  it('only moves forward and is clamped to the head (R015, case 45)', () => {
     const { shard, id, a, b, direct } = createChat(3);
     assert.deepEqual(shard.mark(id, b, { delivered: 2 }).registers, [{ user: b, what: 'marks' }]);
     assert.equal(shard.mark(id, b, { delivered: 1 }).registers, undefined);
@@ -37,7 +37,7 @@ describe('a read or delivery marker', () => {
     assert.equal(member?.deliveredTimeMs, shard.nowMs);
   });
 
-  it('advances the last index for both users in a direct conversation, but only for the member in a group (DESIGN §4 Heads)', () => {
+  it('advances the last index for both users in a direct conversation, but only for the member in a group', () => {
     const { shard, id, b } = createChat(1);
     shard.mark(id, b, { read: 1 });
     assert.equal(shard.machine.view(id)?.lastIndex, shard.index);
@@ -60,7 +60,7 @@ describe('a read or delivery marker', () => {
     assertRejected(shard.mark(testId(9, 3), testId(2), { read: 1 }), 'CONVERSATION_UNKNOWN');
   });
 
-  it('is completed from rows if the state does not show how many are the user’s own (DESIGN §4 Counts)', () => {
+  it('is completed from rows if the state does not show how many are the user’s own', () => {
     const { shard, id, a, b, direct } = createChat(2);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(b);
@@ -132,7 +132,7 @@ describe('a read or delivery marker', () => {
 });
 
 describe('unread counts', () => {
-  it('count other users’ messages above the read marker, identically on every device and after a restart (R019, CONTRACT §9 case 43)', () => {
+  it('count other users’ messages above the read marker, identically on every device and after a restart (R019, case 43)', () => {
     const { shard, id, a, b, direct } = createChat(5);
     direct.send(b);
     assert.equal(shard.getMyView(id, b).unreadCount, 5);
@@ -154,7 +154,7 @@ describe('unread counts', () => {
     assert.equal(shard.machine.view(id)?.lastMessageSequence, 1);
   });
 
-  it('start at the join row and treat earlier rows as read (CONTRACT §6)', () => {
+  it('start at the join row and treat earlier rows as read', () => {
     const shard = new Shard();
     const [owner, late] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [], { historyAll: true });
@@ -234,7 +234,7 @@ describe('mentions', () => {
 });
 
 describe('receipts', () => {
-  it('count current members whose interval began before the row, excluding the sender (R020, CONTRACT §9 case 46)', () => {
+  it('count current members whose interval began before the row, excluding the sender (R020, case 46)', () => {
     const shard = new Shard();
     const owner = testId(1);
     const members = Array.from({ length: 49 }, (_, i) => testId(i + 2));
@@ -267,7 +267,7 @@ describe('receipts', () => {
 });
 
 describe('members who hide their read receipts', () => {
-  it('neither show their own reads nor see those of others (CONTRACT §9 case 47)', () => {
+  it('neither show their own reads nor see those of others (case 47)', () => {
     const shard = new Shard();
     const [owner, shy, open] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [shy, open]);

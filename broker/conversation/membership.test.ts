@@ -45,7 +45,7 @@ describe('a group', () => {
     assert.deepEqual(view?.creator, OWNER);
   });
 
-  it('is created only once for a repeated request, which always returns its current state (CONTRACT §9 case 2)', () => {
+  it('is created only once for a repeated request, which always returns its current state (case 2)', () => {
     const shard = new Shard();
     const first = shard.createGroup(OWNER, [ONE]);
     shard.add(first.id, OWNER, [TWO]);
@@ -64,7 +64,7 @@ describe('a group', () => {
     assertRejected(applied, 'BAD_ID');
   });
 
-  it('accepts exactly as many members as the shard’s settings allow (R009, R011, CONTRACT §9 case 48)', () => {
+  it('accepts exactly as many members as the shard’s settings allow (R009, R011, case 48)', () => {
     const shard = new Shard();
     shard.settings({ membersMax: 500 });
     const users = Array.from({ length: 498 }, (_, i) => testId(i + 100));
@@ -116,7 +116,7 @@ describe('a group', () => {
 });
 
 describe('adding members', () => {
-  it('skips existing members, and succeeds without a row if all are already members (CONTRACT §5)', () => {
+  it('skips existing members, and succeeds without a row if all are already members', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
     const applied = shard.add(id, OWNER, [ONE, TWO, TWO]);
@@ -143,7 +143,7 @@ describe('adding members', () => {
     assertRejected(shard.add(id, OWNER, [testId(11)], 77), 'BAD_FIELD');
   });
 
-  it('shows history from the join row, or all history if the settings permit (CONTRACT §9 case 41)', () => {
+  it('shows history from the join row, or all history if the settings permit (case 41)', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, []);
     for (let clientSeq = 1; clientSeq <= 5; clientSeq++)
@@ -169,7 +169,7 @@ describe('adding members', () => {
 });
 
 describe('leaving', () => {
-  it('ends the interval at its row, after which the member can neither see new rows nor act (R008, CONTRACT §9 case 49)', () => {
+  it('ends the interval at its row, after which the member can neither see new rows nor act (R008, case 49)', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
     const applied = shard.remove(id, OWNER, ONE);
@@ -274,7 +274,7 @@ describe('roles', () => {
 });
 
 describe('group settings', () => {
-  it('change with a current etag and conflict with a stale one (CONTRACT §9 case 56)', () => {
+  it('change with a current etag and conflict with a stale one (case 56)', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
     const version = shard.machine.view(id)?.version ?? 0;

@@ -16,13 +16,13 @@ import { KEYS_MAX, OUTBOXES_MAX, WINDOW_ENTRIES_MAX } from './send-window.ts';
 const DAY_MS = 24 * 3_600_000;
 
 describe('a send window', () => {
-  it('accepts increasing numbers with gaps, each following the last accepted number (G3)', () => {
+  it('accepts increasing numbers with gaps, each following the last accepted number', () => {
     const direct = new DirectFixture();
     assert.equal(getSequence(direct.send(direct.a, { clientSeq: 3, after: 0 })), 1);
     assert.equal(getSequence(direct.send(direct.a, { clientSeq: 7, after: 3 })), 2);
   });
 
-  it('rejects an unused lower number and reports the last accepted number (G3)', () => {
+  it('rejects an unused lower number and reports the last accepted number', () => {
     const direct = new DirectFixture();
     direct.send(direct.a, { clientSeq: 3, after: 0 });
     const details = { lastAccepted: 3 };
@@ -31,7 +31,7 @@ describe('a send window', () => {
     assertRejected(direct.send(direct.a, { clientSeq: 0, after: 3 }), 'OUT_OF_ORDER', details);
   });
 
-  it('rejects a send pipelined after a missing number, then accepts both in order (CONTRACT §9 case 9)', () => {
+  it('rejects a send pipelined after a missing number, then accepts both in order (case 9)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a, { clientSeq: 1, after: 0 });
     const third = { clientSeq: 3, after: 2 };
@@ -40,7 +40,7 @@ describe('a send window', () => {
     assert.equal(getSequence(direct.send(direct.a, third)), 3);
   });
 
-  it('does not consume a rejected number, so the rest of the pipeline is out of order until it is resent with a new `after` (CONTRACT §9 case 10)', () => {
+  it('does not consume a rejected number, so the rest of the pipeline is out of order until it is resent with a new `after` (case 10)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a, { clientSeq: 1, after: 0 });
     direct.shard.block(direct.b, direct.a, true);
@@ -52,7 +52,7 @@ describe('a send window', () => {
     assert.equal(getSequence(direct.send(direct.a, { clientSeq: 3, after: 1 })), 2);
   });
 
-  it('remembers the latest 32 numbers and rejects earlier ones as too old (G5, CONTRACT §9 case 11)', () => {
+  it('remembers the latest 32 numbers and rejects earlier ones as too old (case 11)', () => {
     const direct = new DirectFixture();
     const sent = Array.from({ length: 40 }, () => direct.send(direct.a));
     const outbox = direct.getOutbox(direct.a);
@@ -65,7 +65,7 @@ describe('a send window', () => {
     }
   });
 
-  it('tracks each outbox of each user separately (G3)', () => {
+  it('tracks each outbox of each user separately', () => {
     const { shard, id, a, b } = new DirectFixture();
     const outbox = testId(1, 7);
     const from = (user: Uint8Array, peer: Uint8Array, box: Uint8Array) =>
@@ -76,7 +76,7 @@ describe('a send window', () => {
     assertReplayed(from(b, a, outbox), { ...from(b, a, outbox) });
   });
 
-  it('returns the original response to a retry, even if the sender has since been removed or blocked (G5, CONTRACT §9 case 12)', () => {
+  it('returns the original response to a retry, even if the sender has since been removed or blocked (case 12)', () => {
     const shard = new Shard();
     const [owner, member] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [member]);
@@ -87,7 +87,7 @@ describe('a send window', () => {
     assertRejected(shard.send({ ...message, clientSeq: 2, after: 1 }), 'NOT_A_MEMBER');
   });
 
-  it('survives a restart as part of the sender record (CONTRACT §9 cases 5, 6)', () => {
+  it('survives a restart as part of the sender record (cases 5, 6)', () => {
     const direct = new DirectFixture();
     const sent = Array.from({ length: 9 }, () => direct.send(direct.a));
     const outbox = direct.getOutbox(direct.a);
@@ -147,7 +147,7 @@ describe('without an outbox', () => {
       text,
     });
 
-  it('a client message id is used only once, and reusing it for other content is a conflict (CONTRACT §9 cases 7, 8)', () => {
+  it('a client message id is used only once, and reusing it for other content is a conflict (cases 7, 8)', () => {
     const direct = new DirectFixture();
     const first = send(direct, 1);
     assertReplayed(send(direct, 1), first);
@@ -164,7 +164,7 @@ describe('without an outbox', () => {
     assert.equal(getSequence(send(direct, 1, 'another day')), 2);
   });
 
-  it('the latest 64 ids are remembered, even across a restart (G5)', () => {
+  it('the latest 64 ids are remembered, even across a restart', () => {
     const direct = new DirectFixture();
     const sent = Array.from({ length: KEYS_MAX + 6 }, (_, i) => send(direct, i + 1));
     direct.shard.restart();

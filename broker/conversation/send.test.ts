@@ -14,7 +14,7 @@ import {
 } from './test-kit.ts';
 
 describe('a send', () => {
-  it('creates a direct conversation with both users as members on the first message (R001, CONTRACT §1)', () => {
+  it('creates a direct conversation with both users as members on the first message (R001)', () => {
     const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     const first = direct.send(a);
@@ -33,7 +33,7 @@ describe('a send', () => {
     assert.deepEqual(view?.creator, a);
   });
 
-  it('that races with the other user’s first message results in one conversation with one order (CONTRACT §9 case 1)', () => {
+  it('that races with the other user’s first message results in one conversation with one order (case 1)', () => {
     const direct = new DirectFixture();
     assert.equal(getSequence(direct.send(direct.a)), 1);
     const second = direct.send(direct.b);
@@ -56,7 +56,7 @@ describe('a send', () => {
     assertRejected(shard.send(command), 'CONVERSATION_UNKNOWN');
   });
 
-  it('from a non-member gets the same response for a real and a random conversation (CONTRACT §9 case 4)', () => {
+  it('from a non-member gets the same response for a real and a random conversation (case 4)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
     for (const to of [direct.id, testId(77, 3)])
@@ -90,7 +90,7 @@ describe('a send', () => {
     assert.deepEqual(shard.machine.view(id)?.peer(me), me);
   });
 
-  it('returns the original response when retried, and appends no row (R138, G5, CONTRACT §9 case 6)', () => {
+  it('returns the original response when retried, and appends no row (R138, case 6)', () => {
     const direct = new DirectFixture();
     const first = direct.send(direct.a);
     const outbox = direct.getOutbox(direct.a);
@@ -99,7 +99,7 @@ describe('a send', () => {
     assertReplayed(direct.send(direct.a, { outbox, clientSeq: 1, after: 0 }), first);
   });
 
-  it('with a number that was used for other content is a conflict (CONTRACT §9 cases 8, 11)', () => {
+  it('with a number that was used for other content is a conflict (cases 8, 11)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
     assertRejected(
@@ -117,7 +117,7 @@ describe('a send', () => {
       assertRejected(direct.send(direct.a, { target }), 'MESSAGE_UNKNOWN');
   });
 
-  it('vetoed by a gateway is rejected with that reason, unless it is already in the window (CONTRACT §9 case 12)', () => {
+  it('vetoed by a gateway is rejected with that reason, unless it is already in the window (case 12)', () => {
     const direct = new DirectFixture();
     const first = direct.send(direct.a);
     const veto = { text: 'MEDIA_UNKNOWN', flags: SEND_FLAG.veto, bodyKind: BODY_KIND.message };

@@ -20,7 +20,7 @@ import { getSequences } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
 describe('a store with a power, disk or shard failure', () => {
-  it('keeps acknowledged sends across power failures, in order and without gaps (R016, R144, CONTRACT 5)', async () => {
+  it('keeps acknowledged sends across power failures, in order and without gaps (R016, R144, case 5)', async () => {
     const node = await TestNode.create();
     let sent = 0;
     for (let round = 0; round < 6; round++) {
@@ -69,7 +69,7 @@ describe('a store with a power, disk or shard failure', () => {
     assert.equal(rows.length, 5);
   });
 
-  it('returns the original commit for a retry, before and after a restart (R138, CONTRACT 6, 12)', async () => {
+  it('returns the original commit for a retry, before and after a restart (R138, cases 6, 12)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     const first = gateway.command(buildMessage(1));
@@ -209,7 +209,7 @@ describe('a store with a power, disk or shard failure', () => {
     assert.deepEqual([countRecords(RECORD.resync), countRecords(RECORD.progress)], [1, 1]);
   });
 
-  it('reports an unknown outcome, never a rejection, if leadership is lost first (CONTRACT 12)', async () => {
+  it('reports an unknown outcome, never a rejection, if leadership is lost first (case 12)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     const syncs = node.holdSyncs();

@@ -44,7 +44,7 @@ function setUpGroup(gateway: TestGateway): Uint8Array {
 }
 
 describe('pushes from a store to its gateways', () => {
-  it('notify a removed member, who receives neither that row nor later ones (R008, CONTRACT 49)', async () => {
+  it('notify a removed member, who receives neither that row nor later ones (R008, case 49)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes(ALL_THREE);
@@ -63,7 +63,7 @@ describe('pushes from a store to its gateways', () => {
     );
   });
 
-  it('count users without a gateway as queued (CONTRACT 44)', async () => {
+  it('count users without a gateway as queued (case 44)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes([[11, ANA]]);
@@ -101,7 +101,7 @@ describe('pushes from a store to its gateways', () => {
     assert.deepEqual(decodeAccountEvent(pushed?.payload ?? new Uint8Array(0)).session, session);
   });
 
-  it('send typing indicators to the other members without logging them (CONTRACT 51)', async () => {
+  it('send typing indicators to the other members without logging them (case 51)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes(ALL_THREE);

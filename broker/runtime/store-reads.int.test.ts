@@ -45,7 +45,7 @@ describe('store reads', () => {
     assert.deepEqual([store.reads.epoch, visits], [store.options.settings.epoch, 0]);
   });
 
-  it('see a commit that preceded the request (R143, CONTRACT 19)', async () => {
+  it('see a commit that preceded the request (R143, case 19)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     const shard = node.store.map.getShard(DIRECT);
@@ -61,7 +61,7 @@ describe('store reads', () => {
     }
   });
 
-  it('return the same unread counts and markers after a restart, flushed or not (CONTRACT 43)', async () => {
+  it('return the same unread counts and markers after a restart, flushed or not (case 43)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes([
@@ -98,7 +98,7 @@ describe('store reads', () => {
     assert.equal(await readUnreadCount(node, BO), 10);
   });
 
-  it('find no deleted body in the stored blocks or in any response (CONTRACT 36)', async () => {
+  it('find no deleted body in the stored blocks or in any response (case 36)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.command(buildMessage(1, { text: 'the-secret-one' }));

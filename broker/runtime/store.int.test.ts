@@ -57,7 +57,7 @@ describe('a single-node store', () => {
     assert.equal(gateway.expectRejection(request).reason, 'SHARD_UNAVAILABLE');
   });
 
-  it('puts concurrent first messages from two users in one conversation with one order (R139, CONTRACT 1)', async () => {
+  it('puts concurrent first messages from two users in one conversation with one order (R139, case 1)', async () => {
     const node = await TestNode.create();
     const a = node.connectGateway();
     const b = node.connectGateway();

@@ -269,7 +269,7 @@ class Checker {
     }
   }
 
-  /** A send that starts after another send has committed must have a higher sequence number (G4). */
+  /** A send that starts after another send has committed must have a higher sequence number. */
   #checkRealTime(events: readonly HistoryEvent[]): void {
     const highest = new Map<string, { at: number; sequence: number; before: number }>();
     const floor = new Map<string, number>();

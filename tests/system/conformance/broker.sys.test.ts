@@ -113,7 +113,7 @@ describe('conformance of broker.v1, including a node crash', () => {
     );
   });
 
-  it('returns one response per request in request order, including errors (G3)', async () => {
+  it('returns one response per request in request order, including errors', async () => {
     const [anna, ben] = pair;
     const to = `direct:${ben.userId}`;
     const unknownUser = newId('usr', Date.now());

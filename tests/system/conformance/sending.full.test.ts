@@ -257,7 +257,7 @@ for (const transport of TRANSPORTS) {
       assert.equal((await listRows(ben, conversationId)).length, 41);
     });
 
-    it('returns the original commit for a send retried after a removal, but rejects a new send (case 12, G5)', async () => {
+    it('returns the original commit for a send retried after a removal, but rejects a new send (case 12)', async () => {
       const [anna, ben] = await createPair(speakers);
       const { conversationId } = await anna.createGroup([ben]);
       const sent = buildOutboxSend(conversationId, randomUUID(), 1);
@@ -303,7 +303,7 @@ for (const transport of TRANSPORTS) {
       assert.deepEqual(await listBodies(ben, commits[0]?.conversationId ?? ''), odd);
     });
 
-    it('lists a conversation for both users immediately after its first commit (G8)', async () => {
+    it('lists a conversation for both users immediately after its first commit', async () => {
       for (let n = 0; n < 15; n++) {
         const [anna, ben] = await createPair(speakers);
         const { conversationId } = await anna.sendText(`direct:${ben.userId}`, 'first');
@@ -317,7 +317,7 @@ for (const transport of TRANSPORTS) {
       }
     });
 
-    it('gives a message sent after another user’s commit a higher sequence and no earlier time (case 18, G4)', async () => {
+    it('gives a message sent after another user’s commit a higher sequence and no earlier time (case 18)', async () => {
       const [anna, ben] = await createPair(speakers);
       const { conversationId } = await anna.createGroup([ben]);
       let last = { sequence: 1, timeMs: 0 };
