@@ -68,7 +68,7 @@ Media.Complete: Completes an upload. If you provide \`sha256\`, the server check
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
 Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available. Its thumbnail is deleted too, unless its message is end-to-end encrypted or you can no longer read it.
 Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
-Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
+Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private channel named Reminders.
 Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
 Schedule.Cancel: Cancels an item.
 Schedule.List: Lists your items that have not been sent or canceled, ordered by ID.

@@ -459,7 +459,7 @@ export const CONFIG_TABLE = {
       500,
       'members',
       { min: 2, max: 10_000 },
-      'Maximum members per private group. Adding more fails with GROUP_FULL. In a cluster, the value most recently changed on any node applies.',
+      'Maximum members per private channel. Adding more fails with GROUP_FULL. In a cluster, the value most recently changed on any node applies.',
     ),
   ),
   channelMembersMax: reloadable(
@@ -519,7 +519,7 @@ export const CONFIG_TABLE = {
   encryptByDefault: reloadable(
     choice(
       ['off', 'on'],
-      'Whether new DMs are end-to-end encrypted, and clients preselect encryption for new private groups. Existing chats do not change. `PARLEY_ENCRYPTION=optional` or `off` overrides this setting. With `on`, `GET /v1/meta` lists the features `encryption` and `encryptByDefault`.',
+      'Whether new DMs are end-to-end encrypted, and clients preselect encryption for new private channels. Existing chats do not change. `PARLEY_ENCRYPTION=optional` or `off` overrides this setting. With `on`, `GET /v1/meta` lists the features `encryption` and `encryptByDefault`.',
     ),
   ),
   vaultBytesMax: reloadable(

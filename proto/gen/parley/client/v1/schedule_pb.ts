@@ -236,7 +236,7 @@ export const ListScheduledResponseSchema: GenMessage<ListScheduledResponse> = /*
  */
 export const ScheduleService: GenService<{
   /**
-   * Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
+   * Schedules a message or a reminder. Reminders arrive in a private channel named Reminders.
    *
    * Errors: `CONVERSATION_UNKNOWN`, `NOT_A_MEMBER`, `MESSAGE_UNKNOWN`, `MEDIA_UNKNOWN`, `ENCRYPTION_MISMATCH` (a message
    * for an end-to-end encrypted conversation), `QUOTA_EXCEEDED` (more than 200 items), `USER_UNKNOWN`,
