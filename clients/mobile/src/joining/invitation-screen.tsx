@@ -92,13 +92,16 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   // `conversation` throws for a malformed ID, and accepts an empty one.
   const { kind, role } = useInfo(client.conversation(preview.value ? id : ''));
   const isMember = kind === 'group' && role !== undefined;
-  const join = (): void =>
-    run(async () => openChat(navigation, { conversationId: (await client.join(code)).id }));
+  // The membership can arrive before the response to the join, and the user may have left by then.
+  const open = (): void => {
+    if (navigation.isFocused()) openChat(navigation, { conversationId: id });
+  };
+  const join = (): void => run(() => client.join(code).then(open));
   useEffect(() => {
     if (takeAcceptance(link)) setAccepted(true);
   }, [link]);
   useEffect(() => {
-    if (isMember) openChat(navigation, { conversationId: id });
+    if (isMember) open();
     else if (isAccepted && isLive && !isGuest && preview.value) join();
   }, [isMember, isAccepted, isLive, preview.value]);
 

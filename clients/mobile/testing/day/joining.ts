@@ -239,7 +239,7 @@ step('deletes an account with its password', async () => {
 });
 
 step('verifies an optional address after an invited sign-up', async () => {
-  const link = /http\S+invite=\S+/.exec(await company.run('invite', 'create'))?.[0] ?? '';
+  const link = `${companyUrl}/?invite=${(await company.run('invite', 'create')).trim()}`;
   spare.openUrl(toAppLink(link));
   await signUp('Omar Said', 'omar@example.org');
   await setUpAuthenticator();
@@ -249,6 +249,14 @@ step('verifies an optional address after an invited sign-up', async () => {
   await enterAddress(link);
   await see(/^This invitation has already been used/);
   await tap('Back');
+});
+
+step('discards a sign-in that finishes after a link has chosen another server', async () => {
+  const first = await spare.account.chooseServer(day.server.url);
+  await spare.account.chooseServer(companyUrl);
+  const signingIn = first.logIn({ username: host.username, password: PASSWORD });
+  await expect(signingIn).rejects.toMatchObject({ reason: 'STEP_EXPIRED' });
+  expect(await spare.account.load()).toEqual({ url: companyUrl });
 });
 
 step('signs in and deletes an account by single sign-on', async () => {
