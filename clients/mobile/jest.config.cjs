@@ -11,6 +11,8 @@ const createProject = (platform) => {
   return {
     ...preset,
     displayName: platform,
+    // Names Babel's cache, which the platforms share. Parallel workers would need different IDs.
+    id: 'parley-mobile',
     roots: ['<rootDir>/testing'],
     testMatch: ['**/*.scenario.ts'],
     resolver: '<rootDir>/testing/jest/resolver.cjs',
@@ -19,10 +21,8 @@ const createProject = (platform) => {
       [`^${join(__dirname, '../..')}/(tests|core|tools)/`]:
         '<rootDir>/testing/jest/load-in-node.cjs',
       ...preset.transform,
-      [sources]: [
-        babelJest,
-        { ...babel, plugins: [require.resolve('./testing/jest/import-as-require.cjs')] },
-      ],
+      '\\.mjs$': [babelJest, babel],
+      [sources]: ['<rootDir>/testing/jest/babel-transformer.cjs', { babelJest, options: babel }],
     },
     // These packages are large and already CommonJS.
     transformIgnorePatterns: [

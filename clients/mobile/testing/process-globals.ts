@@ -10,7 +10,8 @@ import { bindToProcess, getDevice, listen } from './device.ts';
 export function installProcessGlobals(): void {
   // Hermes has no `crypto`. The SDK builds it from the native modules.
   Reflect.deleteProperty(globalThis, 'crypto');
-  for (const [name, value] of Object.entries({ ...createTimers(), ...createNetwork() }))
+  const globals = { ...nodeGlobals, ...createTimers(), ...createNetwork() };
+  for (const [name, value] of Object.entries(globals))
     Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
 }
 

@@ -1,4 +1,5 @@
 /** Runs commands in the mobile app's folder, and serves its web build. */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -29,13 +30,28 @@ export async function installApp(): Promise<void> {
 export function runInApp(command: string): Promise<string> {
   const [file = '', ...args] = command.split(' ');
   // An enclosing `npm run` exports settings that point to the repository root.
-  const env = { ...process.env, npm_config_local_prefix: undefined, NODE_OPTIONS: undefined };
+  const env = {
+    ...process.env,
+    npm_config_local_prefix: undefined,
+    NODE_OPTIONS: undefined,
+    CHAPTER: undefined,
+  };
   return new Promise((resolve, reject) => {
     execFile(file, args, { cwd: APP, env, maxBuffer: 64 << 20 }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
-      else reject(new Error(`${command} failed:\n${(stdout + stderr).slice(-5000)}`));
+      else reject(new Error(`${command} failed:\n${(stdout + stderr).slice(-12_000)}`));
     });
   });
+}
+
+/** Runs one of the app's Jest scenarios, and fails unless it has tests and all of them have passed. */
+export async function runScenario(name: string, platform: 'android' | 'ios'): Promise<void> {
+  const output = await runInApp(
+    `npm test -s -- testing/${name}.scenario.ts --json --verbose=false --selectProjects ${platform}`,
+  );
+  const result = JSON.parse(output) as { numPassedTests: number; numTotalTests: number };
+  assert.ok(result.numTotalTests > 0, `${name}.scenario.ts ran no tests`);
+  assert.equal(result.numPassedTests, result.numTotalTests);
 }
 
 export async function serveWebBuild(): Promise<StaticSite> {

@@ -1,3 +1,4 @@
+// @lock mobile-app
 /** R136: builds the iOS and Android bundles, which takes too long for CI. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';

@@ -1,7 +1,11 @@
 /** The servers that a simulated phone can reach. The mobile app's Jest harness loads this file outside its sandbox. */
 import { FaultyProxy } from '../../system/faulty-proxy.ts';
 
-export const nodeGlobals: Pick<typeof globalThis, 'fetch' | 'WebSocket'> = { fetch, WebSocket };
+export const nodeGlobals: Pick<typeof globalThis, 'Blob' | 'fetch' | 'WebSocket'> = {
+  Blob,
+  fetch,
+  WebSocket,
+};
 
 const proxies = new Map<string, FaultyProxy>();
 /** Stands for every unreachable address. */
