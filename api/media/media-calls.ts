@@ -55,9 +55,6 @@ export const MEDIA_HANDLERS: Handlers<MethodOf<'Media'> & RoutineMethod> = {
     toReply(callMedia('completeMedia', userId, mediaId, sha256)),
   'Media.Get': (request, caller) => toReply(getMedia(request, caller)),
   *'Media.Delete'({ mediaId }, caller) {
-    // The thumbnails go first, so that a repeated call still finds them through the file.
-    for (const thumbnailId of yield* findOwnThumbnails(mediaId, caller))
-      yield* deleteIfOwned(thumbnailId, caller);
     yield* callMedia('deleteMedia', caller.userId, mediaId);
     return { response: {}, replayed: false };
   },
@@ -107,28 +104,6 @@ function* readKeysAt(
 ): Routine<Uint8Array[] | undefined> {
   const content = (yield* readMessageAt(conversation, sequence, caller))?.content;
   return getMediaIds(content).includes(mediaId) ? getFileKeys(content, mediaId) : undefined;
-}
-
-/** Only the uploader's own messages count, because anyone can pair two files that they can read. */
-function* findOwnThumbnails(mediaId: string, caller: Caller): Routine<ReadonlySet<string>> {
-  const found = new Set<string>();
-  if (!(yield* callMedia('isMediaOf', caller.userId, mediaId))) return found;
-  for (const { conversation, sequence } of yield* callMedia('placesOfMedia', mediaId)) {
-    const message = yield* readMessageAt(conversation, sequence, caller);
-    if (message?.senderUserId !== caller.userId) continue;
-    for (const { mediaId: id, thumbnail } of message.content?.message?.attachments ?? [])
-      if (id === mediaId && thumbnail !== undefined) found.add(thumbnail.mediaId);
-  }
-  found.delete(mediaId);
-  return found;
-}
-
-function* deleteIfOwned(mediaId: string, { userId }: Caller): Routine<void> {
-  try {
-    yield* callMedia('deleteMedia', userId, mediaId);
-  } catch (error) {
-    if (!(error instanceof ParleyError) || error.reason !== 'MEDIA_UNKNOWN') throw error;
-  }
 }
 
 /** Only end-to-end encrypted content is exempt from the virus scan. The log rejects it in any other conversation. */

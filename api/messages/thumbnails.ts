@@ -17,14 +17,21 @@ export function* removeEarlyThumbnails(
   conversation: Uint8Array,
   caller: Caller,
 ): Routine<Content | undefined> {
-  const original = content?.message ?? content?.edit?.message;
-  if (content === undefined || !hasThumbnails(original)) return undefined;
+  const changed = removeThumbnails(content);
+  if (changed === undefined) return undefined;
   try {
     yield* requireFeatureLevel(conversation, caller, LEVEL.thumbnails);
     return undefined;
   } catch (error) {
     if (!(error instanceof ParleyError) || error.reason !== 'FEATURE_DISABLED') throw error;
   }
+  return changed;
+}
+
+/** Returns undefined if the content has no thumbnails. */
+export function removeThumbnails(content: Content | undefined): Content | undefined {
+  const original = content?.message ?? content?.edit?.message;
+  if (content === undefined || !hasThumbnails(original)) return undefined;
   const attachments = original.attachments.map((file) => ({ ...file, thumbnail: undefined }));
   const message = { ...original, attachments };
   return content.edit

@@ -66,7 +66,7 @@ Media.Create: Starts a file upload. The response contains an upload URL for each
 Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead. If you name no parts, the response has a link for uploading in pieces.
 Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
-Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available. Its thumbnail is deleted too, unless its message is end-to-end encrypted or you can no longer read it.
+Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available. Its thumbnail is deleted too, if you paired them with the \`requestId\` of \`Media.Create\`.
 Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private channel named Reminders.
 Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
@@ -613,7 +613,7 @@ GetEmojiImagesRequest.names: At most 8 names.
 EmojiImage.image: A WebP image of at most 128 by 128 pixels and 32 KiB. It can be animated.
 CreateEmojiRequest.name: 2 to 30 characters from \`a-z 0-9 _ -\`.
 CreateEmojiRequest.image: A PNG, JPEG, GIF or WebP file of at most 128 KiB.
-CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same file.
+CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same file. To have a thumbnail deleted with its photo, use the first 16 bytes of the SHA-256 of \`thumbnail:\` followed by the photo's request ID in lowercase.
 CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is inferred from the MIME type.
 CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
 PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.

@@ -23,7 +23,7 @@ export const OMISSIONS = {
     why: 'An export holds the current state of a conversation instead of its log.',
   },
   messageDetails: {
-    what: 'link preview images, thumbnails (exported, but not imported), quotes in thread replies, mentions of deleted user groups, follows of messages without replies, and retention, bans and mutes in DMs',
+    what: 'link preview images, the dimensions of thumbnails, quotes in thread replies, mentions of deleted user groups, follows of messages without replies, and retention, bans and mutes in DMs',
     why: 'The format has no place for them.',
   },
   encryption: {

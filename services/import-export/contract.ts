@@ -136,7 +136,7 @@ export interface SourceFile {
   /** This field and `waveform` are base64-encoded. */
   readonly preview?: string;
   readonly waveform?: string;
-  /** The path of a thumbnail, which is not imported. */
+  /** The path of a photo's thumbnail. */
   readonly thumbnail?: string;
 }
 

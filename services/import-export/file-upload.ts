@@ -1,8 +1,10 @@
 /** Uploads a single attachment from an export. */
+import { THUMBNAIL_BYTES_MAX } from '../../api/validation/limits.ts';
 import { freeBytes } from '../../core/bytes.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { encodeUuid } from '../../core/ids.ts';
+import { deriveThumbnailRequestId } from '../../core/thumbnail-request-id.ts';
 import { findFile, type Archive } from './archive.ts';
 import type { SourceFile } from './contract.ts';
 import { isTemporary, type ImportPort } from './import-port.ts';
@@ -18,16 +20,30 @@ export interface UploadOptions {
     | undefined;
 }
 
+interface FileOwner {
+  readonly ownerUserId: string;
+  readonly requestId: string;
+}
+
 interface FileContent {
   readonly sizeBytes: number;
   readonly open: () => Promise<AsyncIterable<Uint8Array>>;
 }
 
-/** `file` contains the name and type that the file is stored under. `problem` is worded to complete the phrase "files …". */
+/** `file` contains the name and type that the file is stored under. */
+export interface UploadedFile {
+  readonly file: SourceFile;
+  readonly mediaId: string;
+  readonly sizeBytes: number;
+  readonly thumbnail?: UploadedFile;
+}
+
+/** `problem` is worded to complete the phrase "files …". */
 export type UploadResult =
-  | { readonly file: SourceFile; readonly mediaId: string; readonly sizeBytes: number }
+  | UploadedFile
   | { readonly file: SourceFile; readonly problem: string; readonly isExpected?: boolean };
 
+const THUMBNAIL_TYPE = /^image\/(jpeg|png|webp)$/;
 const MIME_TYPE = /^[a-z]+\/[a-z0-9][a-z0-9.+_-]{0,79}$/;
 export const NOT_FETCHED = 'that the export only links to';
 const TOO_LARGE = 'that are larger than PARLEY_MEDIA_FILE_BYTES_MAX';
@@ -51,16 +67,19 @@ export async function uploadFile(
   ownerUserId: string,
   given: SourceFile,
 ): Promise<UploadResult> {
-  const { port, archive, fetchLinks } = options;
+  const { port, archive, source, fetchLinks } = options;
   const name = normalizeFileName(given.name) || 'file';
   const file = { ...given, name, mimeType: getMimeType(given) };
+  const requestId = encodeUuid(deriveFileRequestId(source, `${ownerUserId} ${file.path}`));
+  const owner = { ownerUserId, requestId };
   const store = (sizeBytes: number, open: FileContent['open']): Promise<UploadResult> =>
-    storeFile(options, ownerUserId, file, { sizeBytes, open });
+    storeFile(options, owner, file, { sizeBytes, open });
   const { link } = given;
   if (link === undefined) {
     const path = findFile(archive, file.path);
     if (path === undefined) return { file, problem: 'that are not in the export' };
-    return store(archive.files.get(path) ?? 0, () => archive.open(path));
+    const stored = await store(archive.files.get(path) ?? 0, () => archive.open(path));
+    return 'problem' in stored ? stored : addThumbnail(options, owner, stored);
   }
   if (fetchLinks === undefined) return { file, problem: NOT_FETCHED, isExpected: true };
   if (port.isDryRun === true) return store(link.sizeBytes || 1, () => archive.open(file.path));
@@ -74,16 +93,36 @@ export async function uploadFile(
   return store(download.sizeBytes, async () => download.open()).finally(() => download.discard());
 }
 
+/** A photo whose thumbnail is missing or unusable is imported without one. */
+async function addThumbnail(
+  options: UploadOptions,
+  owner: FileOwner,
+  photo: UploadedFile,
+): Promise<UploadedFile> {
+  const { archive } = options;
+  const path = photo.file.thumbnail && findFile(archive, photo.file.thumbnail);
+  if (!path) return photo;
+  const mimeType = getMimeType({ path, name: path, mimeType: '' });
+  const sizeBytes = archive.files.get(path) ?? 0;
+  if (!THUMBNAIL_TYPE.test(mimeType) || sizeBytes > THUMBNAIL_BYTES_MAX) return photo;
+  const thumbnail = await storeFile(
+    options,
+    { ...owner, requestId: deriveThumbnailRequestId(owner.requestId) },
+    { path, name: '', mimeType },
+    { sizeBytes, open: () => archive.open(path) },
+  );
+  return 'problem' in thumbnail ? photo : { ...photo, thumbnail };
+}
+
 async function storeFile(
-  { port, source }: UploadOptions,
-  ownerUserId: string,
+  { port }: UploadOptions,
+  owner: FileOwner,
   file: SourceFile,
   { sizeBytes, open }: FileContent,
 ): Promise<UploadResult> {
   if (sizeBytes === 0) return { file, problem: 'that are empty' };
   const { name, mimeType } = file;
-  const requestId = encodeUuid(deriveFileRequestId(source, `${ownerUserId} ${file.path}`));
-  const request = { ownerUserId, requestId, name, mimeType, sizeBytes };
+  const request = { ...owner, name, mimeType, sizeBytes };
   try {
     const { mediaId, partBytes, missing } = await port.importFile(request);
     // The extra byte lets the server reject a file that is longer than declared.

@@ -101,6 +101,7 @@ describe('an import during an unfinished upgrade', () => {
         hashPayload: (id: Uint8Array) => id,
       },
       identity: { findHidingReads: async () => [] },
+      media: { nameMedia: async () => [] },
     } as unknown as ImportsOptions);
     const { conversationId } = await imports.importConversation(
       getCodec(ImportConversationRequestSchema).fromJson({
@@ -110,7 +111,9 @@ describe('an import during an unfinished upgrade', () => {
       }),
     );
     const [root, reply] = [2, 3].map((n) => Buffer.from(newRawId(n)).toString('base64'));
-    const row = { senderUserId: userId, body: { message: { text: { body: 'hi' } } } };
+    const mediaId = encodeId('med', newRawId(4));
+    const attachments = [{ mediaId, thumbnail: { mediaId, mimeType: 'image/webp' } }];
+    const row = { senderUserId: userId, body: { message: { text: { body: 'hi' }, attachments } } };
     const rows = [
       { ...row, clientMessageId: root },
       { ...row, clientMessageId: reply, target: root, inThread: true },
@@ -121,6 +124,7 @@ describe('an import during an unfinished upgrade', () => {
       ),
       { refused: [], sequences: [] },
     );
+    assert.equal(Buffer.concat(commands).includes('image/webp'), false, 'a row has a thumbnail');
     const sent = new SendView(commands.at(-1) ?? assert.fail());
     assert.deepEqual([sent.threadRoot, sent.target], [0, commands.length - 1]);
     await imports.endImport(

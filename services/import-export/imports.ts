@@ -45,6 +45,7 @@ import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import { type Commit, resolveCaller } from '../../api/methods/caller.ts';
 import { retainFiles } from '../../api/media/media-calls.ts';
+import { removeThumbnails } from '../../api/messages/thumbnails.ts';
 import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
@@ -180,7 +181,7 @@ export class Imports implements ImportHandlers {
       if (target instanceof ParleyError || row.deleted) continue;
       // Wait for the command to be built before moving on. Otherwise later rows would overtake rows that need a file
       // lookup.
-      const command = await this.#buildCommand(request, row, target).catch(toParleyError);
+      const command = await this.#buildCommand(raw, request, row, target).catch(toParleyError);
       const sequence =
         command instanceof ParleyError
           ? Promise.reject(command)
@@ -339,10 +340,13 @@ export class Imports implements ImportHandlers {
 
   /** Whether the feature is enabled and the conversation's shard has finished the upgrade that introduces it. */
   async #supports(raw: Uint8Array, feature: string): Promise<boolean> {
-    const { broker, surroundings } = this.#options;
-    if (!surroundings.features.includes(feature)) return false;
+    const { features } = this.#options.surroundings;
+    return features.includes(feature) && this.#hasLevel(raw, FEATURE_LEVEL.hardening);
+  }
+
+  async #hasLevel(raw: Uint8Array, level: number): Promise<boolean> {
     try {
-      await broker.requireLevel(raw, FEATURE_LEVEL.hardening);
+      await this.#options.broker.requireLevel(raw, level);
       return true;
     } catch (thrown) {
       if (toParleyError(thrown).reason === 'FEATURE_DISABLED') return false;
@@ -402,12 +406,15 @@ export class Imports implements ImportHandlers {
   }
 
   async #buildCommand(
+    raw: Uint8Array,
     request: Plain<admin.ImportRowsRequest>,
     row: Plain<admin.ImportedRow>,
     target: number | undefined,
   ): Promise<Uint8Array> {
     const { surroundings: context, media } = this.#options;
-    const { send, caller } = prepareRow(request, row, target, context);
+    const body = removeThumbnails(row.body);
+    const isEarly = body !== undefined && !(await this.#hasLevel(raw, FEATURE_LEVEL.thumbnails));
+    const { send, caller } = prepareRow(request, isEarly ? { ...row, body } : row, target, context);
     const retained = retainFiles(send, { owner: caller.userId });
     const command = send.command(await runRoutine(retained, { files: media }));
     // Silent rows do not appear in Activity. Imported messages are already silent.

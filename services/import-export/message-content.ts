@@ -10,8 +10,8 @@ import {
   type Text,
   type TextMessage,
 } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { SkipInfo, SourceContent, SourceEntity, SourceFile, SourceText } from './contract.ts';
-import type { UploadResult } from './file-upload.ts';
+import type { SkipInfo, SourceContent, SourceEntity, SourceText } from './contract.ts';
+import type { UploadedFile, UploadResult } from './file-upload.ts';
 
 export interface ContentContext {
   readonly uploads: readonly UploadResult[];
@@ -27,12 +27,6 @@ export interface KeyResolver {
   readonly resolveUserId: (key: string) => Promise<string | undefined>;
   readonly resolveChannelId: (key: string) => Promise<string | undefined>;
   readonly resolveUserGroupId: (key: string) => Promise<string | undefined>;
-}
-
-interface Attachment {
-  readonly file: SourceFile;
-  readonly mediaId: string;
-  readonly sizeBytes: number;
 }
 
 const NO_IDS = { users: new Map(), channels: new Map(), userGroups: new Map() };
@@ -187,10 +181,22 @@ function toTextShape(
 // oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
 const CONTROLS = /[\u0000-\u0008\u000e-\u001f]/g;
 
-function toAttachmentShape({ file, mediaId, sizeBytes }: Attachment): Fields<AttachmentShape> {
+function toAttachmentShape({
+  file,
+  mediaId,
+  sizeBytes,
+  thumbnail,
+}: UploadedFile): Fields<AttachmentShape> {
   const { name, mimeType, width = 0, height = 0, durationMs = 0, preview, waveform } = file;
   return {
     ...{ mediaId, name, mimeType, sizeBytes, width, height, durationMs },
+    ...(thumbnail && {
+      thumbnail: {
+        mediaId: thumbnail.mediaId,
+        mimeType: thumbnail.file.mimeType,
+        sizeBytes: thumbnail.sizeBytes,
+      },
+    }),
     ...(preview === undefined ? {} : { preview: Buffer.from(preview, 'base64') }),
     ...(waveform === undefined ? {} : { waveform: Buffer.from(waveform, 'base64') }),
   };

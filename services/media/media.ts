@@ -23,6 +23,7 @@ import { UPLOAD_PARTS_MAX, SHA256_BYTES } from '../../core/field-limits.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { decodeUuid, encodeUuid, newId, parseId } from '../../core/ids.ts';
 import { findVideoLocation } from '../../core/location-metadata.ts';
+import { deriveThumbnailRequestId } from '../../core/thumbnail-request-id.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   CreateMediaRequest,
@@ -344,8 +345,15 @@ export class Media {
   }
 
   async deleteMedia(owner: string, mediaId: string): Promise<void> {
+    const { tables, uses } = this.#options;
     const row = await this.#getOwnedRow(owner, mediaId);
-    if (!(await this.#options.tables.hide(mediaId))) await this.#options.uses.remove(row);
+    const thumbnail =
+      row.requestId === ''
+        ? undefined
+        : await tables.findRequest(owner, deriveThumbnailRequestId(row.requestId));
+    // The thumbnail goes first, so that a repeated call still finds it through the photo.
+    for (const file of [thumbnail, row])
+      if (file !== undefined && !(await tables.hide(file.mediaId))) await uses.remove(file);
   }
 
   /** Stores a part uploaded through a gateway. The last part may be smaller than its declared size. */

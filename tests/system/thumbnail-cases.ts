@@ -12,7 +12,7 @@ import { openArchive } from '../../services/import-export/archive.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
 import { loadCurrentSdk, type Sdk } from '../compat/sdk-device.ts';
 import { BackupRunner } from './backup-runner.ts';
-import type { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from './server-under-test.ts';
 
 type SdkWithMedia = Sdk & typeof currentMedia;
 
@@ -39,7 +39,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
       client.createGroup({ name: 'Photos', members: [userId] });
 
     before(async () => {
-      const current = Object.assign(await loadCurrentSdk(), currentMedia);
+      const current = await loadCurrent();
       [ana, bo, old] = await Promise.all([
         signUp(current, server, 'thumb.ana'),
         signUp(current, server, 'thumb.bo'),
@@ -48,7 +48,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
     });
     after(() => Promise.all([ana, bo, old].map((user) => user?.client.stop())));
 
-    it('are readable only with their message, and are exported and deleted with their photo', async () => {
+    it('are readable only with their message, and are exported, imported and deleted with their photo', async () => {
       const chat = createGroup(ana, bo);
       await chat.send({}, { files: [FILE] }).accepted;
       const { photo, place } = await readPhoto(bo, chat.id);
@@ -66,11 +66,42 @@ export function describeThumbnails(server: ServerUnderTest): void {
       const lines = await text(await archive.open(`conversations/${chat.id}.jsonl`));
       assert.ok(lines.includes(`"thumbnail":"${exported}"`), lines);
 
-      await ana.client.call('Media.Delete', { mediaId: photo.mediaId });
-      await assert.rejects(ana.client.call('Media.Get', { mediaId: thumbnail.mediaId }), {
-        reason: 'MEDIA_UNKNOWN',
-      });
+      await assertDeletedTogether(ana, photo);
+
+      const target = new ServerUnderTest();
+      let owner: User | undefined;
+      try {
+        await target.start();
+        owner = await signUp(await loadCurrent(), target, 'thumb.ana');
+        const imported = await new BackupRunner(target).run(['import', path, '--existing', 'same']);
+        assert.equal(imported.code, 0, imported.output);
+        const chats = owner.client.conversations({ filter: 'all' });
+        const { id } = await waitFor(
+          () => chats.get().rows[0] ?? false,
+          'the imported group',
+          WAIT,
+        );
+        const copy = await readPhoto(owner, id);
+        assert.deepEqual(await toBytes(owner.media.thumbnail(copy.photo, copy.place)), THUMBNAIL);
+        await assertDeletedTogether(owner, copy.photo);
+      } finally {
+        await owner?.client.stop();
+        await target.remove();
+      }
     });
+
+    for (const state of ['deleted', 'encrypted'] as const)
+      it(`are deleted with their photo if its message is ${state}`, async () => {
+        const encrypted = ana.client.encrypted ?? assert.fail();
+        const chat =
+          state === 'encrypted'
+            ? encrypted.createGroup({ name: 'Secret', members: [bo.userId] })
+            : createGroup(ana, bo);
+        await chat.send({}, { files: [FILE] }).accepted;
+        const { row, photo } = await readPhoto(ana, chat.id);
+        if (state === 'deleted') await chat.remove(row.key, 'all').accepted;
+        await assertDeletedTogether(ana, photo);
+      });
 
     it('do not keep 0.5.0 from showing and forwarding a photo', async () => {
       const chat = createGroup(ana, old);
@@ -99,6 +130,18 @@ export function describeThumbnails(server: ServerUnderTest): void {
       assert.deepEqual(await toBytes(bo.media.thumbnail(copy.photo, copy.place)), PHOTO);
     });
   });
+}
+
+async function assertDeletedTogether({ client }: User, photo: Attachment): Promise<void> {
+  const getThumbnail = (): Promise<unknown> =>
+    client.call('Media.Get', { mediaId: photo.thumbnail?.mediaId });
+  await getThumbnail();
+  await client.call('Media.Delete', { mediaId: photo.mediaId });
+  await assert.rejects(getThumbnail, { reason: 'MEDIA_UNKNOWN' });
+}
+
+async function loadCurrent(): Promise<SdkWithMedia> {
+  return Object.assign(await loadCurrentSdk(), currentMedia);
 }
 
 async function loadReleased({ root }: ServerUnderTest): Promise<SdkWithMedia> {

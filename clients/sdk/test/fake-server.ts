@@ -42,6 +42,7 @@ export class FakeServer {
   timeMs = 1_000;
   /** The features listed in `ready`. */
   features: readonly string[] = [];
+  featureLevel = 0;
   partialSync = false;
   #changes = 0;
 
@@ -334,6 +335,7 @@ export class FakeConnection implements TransportConnection {
         userId: this.userId,
         deviceId: this.deviceId,
         features: this.#server.features,
+        ...(this.#server.featureLevel > 0 && { featureLevel: this.#server.featureLevel }),
         epoch: 7,
         progress: true,
         partialSync: this.#server.partialSync && hello.features?.includes('partialSync') === true,

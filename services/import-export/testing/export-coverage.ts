@@ -63,9 +63,13 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   Text: { exported: 'body entities' },
   Entity: { exported: 'type offset length userId url conversationId language userGroupId userIds' },
   Attachment: {
-    exported: 'mediaId name width height preview mimeType durationMs waveform',
+    exported: 'mediaId name width height preview mimeType durationMs waveform thumbnail',
     recreated: 'key digest sizeBytes',
-    messageDetails: 'thumbnail',
+  },
+  Thumbnail: {
+    exported: 'mediaId mimeType',
+    recreated: 'key digest sizeBytes',
+    messageDetails: 'width height',
   },
   Custom: { exported: 'schema data' },
   LinkCard: { exported: 'url title description', messageDetails: 'picture' },

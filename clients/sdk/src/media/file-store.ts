@@ -6,8 +6,7 @@ export interface StoredFile extends OutgoingFile {
   readonly requestId: string;
   /** The encryption key. If absent, the file is uploaded unencrypted. */
   readonly key?: Uint8Array<ArrayBuffer>;
-  /** Like `requestId` and `key`, for the thumbnail. The key is in Base64. */
-  readonly thumbnailRequestId?: string;
+  /** Like `key`, for the thumbnail, in Base64. */
   readonly thumbnailKey?: string;
 }
 

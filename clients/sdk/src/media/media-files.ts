@@ -4,7 +4,6 @@
  */
 import type { Attachment, LinkCard } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { toAcceptedAttachment } from '../protocol/message-files.ts';
 import {
   downloadChunks,
   type FetchFile,
@@ -112,8 +111,7 @@ class LiveFiles implements MediaFiles {
 
   async upload(file: OutgoingFile): Promise<Attachment> {
     const server = this.#requireServer();
-    const uploaded = await this.#createUploads(server).uploadNow({ ...file, plain: true });
-    return toAcceptedAttachment(uploaded, server.connection?.featureLevel);
+    return this.#createUploads(server).uploadNow({ ...file, plain: true });
   }
 
   open(attachment: Attachment, place: FilePlace, options: OpenOptions = {}): Promise<Blob> {

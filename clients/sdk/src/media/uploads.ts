@@ -10,7 +10,8 @@ import {
   getReason,
   getRetryAfterMs,
 } from '../protocol/errors.ts';
-import { newUuid } from '../protocol/uuid.ts';
+import { toAcceptedAttachment } from '../protocol/message-files.ts';
+import { formatUuid, newUuid } from '../protocol/uuid.ts';
 import { hashBytes, concatBytes, fromBase64, toBase64 } from './bytes.ts';
 import { createFileReader } from './file-reader.ts';
 import type { FileShelf, StoredFile } from './file-store.ts';
@@ -86,19 +87,17 @@ export class Uploads implements MediaTransfers {
       ...file,
       requestId: newUuid(host),
       ...(isEncrypted && { key: createKey() }),
-      ...(file.thumbnail && { thumbnailRequestId: newUuid(host) }),
       ...(file.thumbnail && isEncrypted && { thumbnailKey: toBase64(createKey()) }),
     };
   }
 
   /** Uploads immediately, without waiting for a connection. The caller is responsible for retrying. */
-  uploadNow(file: OutgoingFile): Promise<Attachment> {
+  async uploadNow(file: OutgoingFile): Promise<Attachment> {
+    const { server } = this.#deps;
     const { signal } = new AbortController();
-    return this.#uploadFile(
-      { ...file, requestId: newUuid(this.#deps.server.host) },
-      signal,
-      () => undefined,
-    );
+    const stored = { ...file, requestId: newUuid(server.host) };
+    const uploaded = await this.#uploadWithThumbnail(stored, signal, () => undefined);
+    return toAcceptedAttachment(uploaded, server.connection?.featureLevel);
   }
 
   upload(key: string, events: UploadEvents): void {
@@ -193,9 +192,12 @@ export class Uploads implements MediaTransfers {
     signal: AbortSignal,
     progress: (sent: number) => void,
   ): Promise<Attachment> {
-    const { thumbnail, thumbnailRequestId: requestId, thumbnailKey } = file;
+    const { thumbnail, thumbnailKey } = file;
+    if (thumbnail === undefined) return this.#uploadFile(file, signal, progress);
+    // The server finds a thumbnail by this ID when its photo is deleted.
+    const hash = await hashBytes(new TextEncoder().encode(`thumbnail:${file.requestId}`));
+    const requestId = formatUuid(hash.subarray(0, 16));
     const original = this.#uploadFile(file, signal, progress);
-    if (thumbnail === undefined || requestId === undefined) return original;
     const key = thumbnailKey === undefined ? {} : { key: fromBase64(thumbnailKey) };
     const small = this.#uploadFile({ ...thumbnail, requestId, ...key }, signal, () => undefined);
     // Both must have ended before a retry starts them again.

@@ -12,6 +12,10 @@ export function newUuid(host: Pick<HostPort, 'randomBytes' | 'nowMs'>): string {
   writeTime(raw, host.nowMs());
   raw[6] = ((raw[6] ?? 0) & 15) | 0x70;
   raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
+  return formatUuid(raw);
+}
+
+export function formatUuid(raw: Uint8Array): string {
   const hex = Array.from(raw, (byte) => byte.toString(16).padStart(2, '0')).join('');
   return hex.replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

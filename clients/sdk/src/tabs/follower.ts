@@ -235,6 +235,7 @@ export class Follower {
       // Before its first connection, the leader may know only the user's ID.
       if (Object.keys(state.user).length > 1) this.#internals.engine.people.upsert([state.user]);
     }
+    connection.featureLevel = state.featureLevel ?? 0;
     this.#encryption.applyState(state);
     this.#setConnection({ ...state.connection, saved: connection.state.get().saved });
   }

@@ -247,6 +247,7 @@ export class Leader {
     const { engine, options } = this.#internals;
     return {
       connection: engine.connection.state.get(),
+      featureLevel: engine.connection.featureLevel,
       user: engine.account.user.get(),
       deviceId: engine.account.deviceId,
       features: engine.account.features.get(),

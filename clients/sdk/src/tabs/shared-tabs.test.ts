@@ -4,6 +4,7 @@ import { ANA, BO, CY, getTexts, messages, textContent } from '../../test/client-
 import { decryptBody, FakeEncryption, FakeKeys } from '../../test/fake-encryption.ts';
 import { SharedTabsFixture, type Tab } from '../../test/shared-tabs-fixture.ts';
 import { getEngine } from '../client.ts';
+import { mediaFiles } from '../media/media-files.ts';
 import { under } from '../storage/store-port.ts';
 import { electTab } from './shared-tabs.ts';
 
@@ -38,6 +39,26 @@ describe('shared tabs (S21)', () => {
     assert.equal(profile.server.attempts, 1);
     const { phase, passive, readOnly } = follower.client.connection.get();
     assert.deepEqual([phase, passive, readOnly], ['live', false, false]);
+  });
+
+  it('upload a photo with its thumbnail in both tabs, as for a scheduled message', async () => {
+    const profile = new SharedTabsFixture();
+    profile.server.featureLevel = 11;
+    profile.server.onRequest = ({ call }) => {
+      if (!call?.method?.startsWith('Media.')) return undefined;
+      const { mimeType } = call.request as { mimeType?: string };
+      return { result: { media: { mediaId: mimeType, state: 'ready' }, state: 'ready' } };
+    };
+    const thumbnail = { blob: new Blob(['a'], { type: 'image/webp' }), width: 1, height: 1 };
+    for (const media of [mediaFiles(), mediaFiles()]) {
+      await profile.open({ media });
+      let isDone = false;
+      const photo = media
+        .upload({ blob: new Blob(['ab'], { type: 'image/png' }), thumbnail })
+        .finally(() => (isDone = true));
+      while (!isDone) await profile.advance(10);
+      assert.equal((await photo).thumbnail?.mediaId, 'image/webp');
+    }
   });
 
   it('share read markers, settings, drafts and new groups', async () => {

@@ -23,6 +23,8 @@ export type TabFocus = NonNullable<ClientFrame['focus']>;
 
 export interface LeaderState {
   readonly connection: ConnectionState;
+  /** Absent if the leader runs an older version. */
+  readonly featureLevel?: number;
   readonly user: User;
   readonly deviceId: DeviceId;
   readonly features: ReadonlySet<string> | undefined;

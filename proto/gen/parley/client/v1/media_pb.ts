@@ -24,7 +24,8 @@ export const file_parley_client_v1_media: GenFile = /*@__PURE__*/
  */
 export type CreateMediaRequest = Message<"parley.client.v1.CreateMediaRequest"> & {
   /**
-   * A UUID. Retrying with the same UUID returns the same file.
+   * A UUID. Retrying with the same UUID returns the same file. To have a thumbnail deleted with its photo, use the
+   * first 16 bytes of the SHA-256 of `thumbnail:` followed by the photo's request ID in lowercase.
    *
    * @generated from field: string request_id = 1;
    */
@@ -483,7 +484,7 @@ export const MediaService: GenService<{
   },
   /**
    * Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
-   * Its thumbnail is deleted too, unless its message is end-to-end encrypted or you can no longer read it.
+   * Its thumbnail is deleted too, if you paired them with the `requestId` of `Media.Create`.
    *
    * ```http
    * DELETE /v1/media/med_sails
