@@ -9,12 +9,14 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
+import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
+import { ClientError } from '@parley/sdk';
+import type { MediaFilesOptions } from '@parley/sdk/media';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { findFreePort } from '../../core/testing/free-port.ts';
@@ -95,32 +97,89 @@ describe('a proxy configured as in the manual', () => {
     await assertProxyWorks(port);
   });
 
-  it('nginx with its default body limit passes the SDK’s uploads', async () => {
+  for (const [outcome, isInterrupted] of [
+    ['passes', false],
+    ['resumes', true],
+  ] as const)
+    it(`nginx with its default body limit ${outcome} the SDK’s uploads`, async () => {
+      const port = await findFreePort();
+      const example = behind(readExample('nginx'))
+        .replace('listen 443 ssl;', `listen 127.0.0.1:${port};`)
+        .replace(/client_max_body_size .*;/, '');
+      const file = join(server.root, 'nginx.conf');
+      writeFileSync(
+        file,
+        `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; client_body_buffer_size 16m; ${example} }`,
+      );
+      proxy = spawn('nginx', ['-c', file], { stdio: 'ignore' });
+      await assertUploadArrives(port, isInterrupted);
+    });
+
+  it('Caddy with its defaults resumes the SDK’s uploads', async () => {
     const port = await findFreePort();
-    const example = behind(readExample('nginx'))
-      .replace('listen 443 ssl;', `listen 127.0.0.1:${port};`)
-      .replace(/client_max_body_size .*;/, '');
-    const file = join(server.root, 'nginx.conf');
+    const own = `{\n admin off\n storage file_system ${server.root}/caddy\n}\n`;
+    const file = join(server.root, 'Caddyfile');
     writeFileSync(
       file,
-      `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; client_body_buffer_size 16m; ${example} }`,
+      own + behind(readExample('caddy')).replace(NAME, `http://127.0.0.1:${port}`),
     );
-    proxy = spawn('nginx', ['-c', file], { stdio: 'ignore' });
+    proxy = spawn('caddy', ['run', '--adapter', 'caddyfile', '--config', file], {
+      stdio: 'ignore',
+    });
+    await assertUploadArrives(port, true);
+  });
+
+  async function assertUploadArrives(port: number, isInterrupted: boolean): Promise<void> {
     const url = `http://127.0.0.1:${port}`;
     await waitForSuccess(async () => (await fetch(`${url}/v1/meta`)).json());
     const user = await signUpSender(server.url);
-    const sender = await connectSender(user, url);
+    const offsets: number[] = [];
+    const put = createInterruptedPut(url, offsets);
+    const sender = await connectSender(user, url, isInterrupted ? { put } : {});
     const bytes = randomBytes(9e6);
     await sender.send(bytes);
     await sender.client.stop();
     await assertDelivered(user, server.url, bytes);
-  });
+    if (!isInterrupted) return;
+    const [lost, resumed] = offsets;
+    assert.equal(resumed, lost ?? assert.fail('no piece was interrupted'));
+  }
 
   function behind(example: string): string {
     assert.match(example, /127\.0\.0\.1:8080/);
     return example.replace('127.0.0.1:8080', new URL(server.url).host);
   }
 });
+
+/**
+ * Disconnects halfway through each whole part, so that the SDK sends pieces, and once through a piece after 2 MB.
+ * Records the offsets of that piece and the following ones.
+ */
+function createInterruptedPut(
+  proxyUrl: string,
+  offsets: number[],
+): NonNullable<MediaFilesOptions['put']> {
+  return async (link, body) => {
+    const url = new URL(link.url);
+    assert.equal(url.origin, proxyUrl);
+    const headers = Object.fromEntries(
+      link.headers?.map(({ name, value = '' }) => [name, value]) ?? [],
+    );
+    const offset = Number(url.searchParams.get('offset'));
+    if (offset > 2e6 || offsets.length > 0) offsets.push(offset);
+    if (body.length < PART_BYTES && offsets.length !== 1)
+      return assert.ok((await fetch(url, { method: 'PUT', headers, body })).ok);
+    const half = requestHttp(url, {
+      method: 'PUT',
+      headers: { ...headers, 'content-length': body.length },
+    });
+    await new Promise((done) =>
+      half.on('error', done).write(body.subarray(0, body.length / 2), done),
+    );
+    half.destroy();
+    throw new ClientError('BACKEND_UNAVAILABLE', 'the connection was lost');
+  };
+}
 
 function readExample(proxy: string): string {
   const example = readFileSync(MANUAL, 'utf8').split(`\`\`\`${proxy}\n`)[1]?.split('```')[0];

@@ -66,6 +66,8 @@ describe('backups of a running server', () => {
 
   it('a second backup stores only new data', async () => {
     await importMessage(1);
+    const set = await kit.run(['settings', 'set', 'PARLEY_ENCRYPT_BY_DEFAULT=on']);
+    assert.equal(set.code, 0, set.output);
     mediaId = await ana.upload(file);
     await ana.send(`direct:${bob.userId}`, mediaId);
     await sendTexts('one');
@@ -99,7 +101,7 @@ describe('backups of a running server', () => {
     assert.deepEqual(readdirSync(join(server.dataDir, 'backup')), ['lock']);
   });
 
-  it('a point in time between two backups is restored with accounts, files and search', async () => {
+  it('a point in time between two backups is restored with accounts, settings, files and search', async () => {
     await server.killAll();
     renameSync(server.dataDir, `${server.dataDir}-lost`);
     const at = new Date(betweenMs).toISOString();
@@ -108,6 +110,8 @@ describe('backups of a running server', () => {
     assert.match(output, /data to its state at /);
     await server.start();
     assert.deepEqual((await texts(bob)).toSorted(), ['one', 'two']);
+    const settings = await kit.run(['settings', 'list']);
+    assert.match(settings.out, /^PARLEY_ENCRYPT_BY_DEFAULT +set .* on$/m);
     await sendTexts('four');
     assert.deepEqual((await texts(ana)).toSorted(), ['four', 'one', 'two']);
     const found = async (): Promise<number> => {
