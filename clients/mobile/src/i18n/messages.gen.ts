@@ -117,8 +117,6 @@ export type Messages = {
   emptyFilterHint: string;
   nameOrUsername: string;
   findPeopleHint: string;
-  searchFailed: string;
-  noResults: string;
   tryTheFullUsername: string;
   close: string;
   viewPhoto: string;

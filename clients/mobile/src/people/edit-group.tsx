@@ -2,7 +2,7 @@
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { canManage, hasRight, useHasFeature } from '@parley/sdk/internal';
 import { useInfo, useMe } from '@parley/sdk/react';
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { usePicturePicker } from '../media/picture-picker.tsx';
 import { Button, Field } from '../ui/controls.tsx';
@@ -30,8 +30,6 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
   const renderField = (name: TextField) => (
     <Row icon="edit" title={strings.editGroup[name]} onPress={() => setField(name)} />
   );
-  const set = (change: ConversationSettings): void =>
-    run(() => conversation.update({ settings: { ...info.settings, ...change } }), change);
   return (
     <Section>
       {canSetTopic && renderField('topic')}
@@ -54,18 +52,7 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
               onPress={() => run(() => conversation.update({ pictureMediaId: '' }))}
             />
           )}
-          <SwitchRow
-            icon="chat"
-            title={strings.onlyAdminsSend}
-            value={info.settings.send === 'admins'}
-            onChange={(isOn) => set({ send: isOn ? 'admins' : 'all' })}
-          />
-          <SwitchRow
-            icon="plus"
-            title={strings.membersCanAdd}
-            value={info.settings.add === 'all'}
-            onChange={(isOn) => set({ add: isOn ? 'all' : 'admins' })}
-          />
+          <Permissions conversation={conversation} />
         </>
       )}
       {picker.element}
@@ -73,6 +60,40 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
         <TextSheet conversation={conversation} field={field} onClose={() => setField(undefined)} />
       )}
     </Section>
+  );
+}
+
+function Permissions({ conversation }: { conversation: Conversation }) {
+  const { settings } = useInfo(conversation);
+  const run = useRowAction();
+  // A switch keeps its new position until the server reports the settings or rejects the change.
+  const [pending, setPending] = useState<ConversationSettings>();
+  useEffect(() => setPending(undefined), [settings.send, settings.add]);
+  const shown = pending ?? settings;
+  const set = (change: ConversationSettings): void => {
+    const next = { ...shown, ...change };
+    setPending(next);
+    const undo = (error: unknown): never => {
+      setPending(undefined);
+      throw error;
+    };
+    run(() => conversation.update({ settings: next }).catch(undo), next);
+  };
+  return (
+    <>
+      <SwitchRow
+        icon="chat"
+        title={strings.onlyAdminsSend}
+        value={shown.send === 'admins'}
+        onChange={(isOn) => set({ send: isOn ? 'admins' : 'all' })}
+      />
+      <SwitchRow
+        icon="plus"
+        title={strings.membersCanAdd}
+        value={shown.add === 'all'}
+        onChange={(isOn) => set({ add: isOn ? 'all' : 'admins' })}
+      />
+    </>
   );
 }
 
