@@ -1,6 +1,6 @@
 /** The message field, with the message that it answers or edits, and the attached files. */
 import type { Conversation, Draft, MessageRow, Row, SendOptions } from '@parley/sdk';
-import { cancelEdit, findBegunMention, parseDraft } from '@parley/sdk/internal';
+import { cancelEdit, findBegunMention, parseDraft, useHasFeature } from '@parley/sdk/internal';
 import { useClient, useInfo, useStore } from '@parley/sdk/react';
 import { type ComponentRef, useEffect, useReducer, useRef, useState } from 'react';
 import { Platform, StyleSheet, TextInput, View } from 'react-native';
@@ -27,12 +27,14 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
   const colors = useColors();
   const client = useClient();
   const { id, threadRoot } = conversation;
-  const hasTimer = useInfo(conversation).messageTimerMs > 0;
+  const info = useInfo(conversation);
+  const hasTimer = info.messageTimerMs > 0;
   const draft = useStore(conversation.draft);
   const { text, replyTo, editOf } = draft;
   const target = rows.find(
     (row): row is MessageRow => row.is === 'message' && row.key === (editOf ?? replyTo),
   );
+  const canAttach = useHasFeature()('media', info) && editOf === undefined;
   const staged = useStagedFiles(threadRoot ? `${id}/${threadRoot}` : id);
   const recorder = useRecorder(staged);
   const { run, error } = useAction();
@@ -92,7 +94,7 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
         <RecordingBar recorder={recorder} onSend={() => run(() => staged.send(post))} />
       ) : (
         <View style={styles.bar}>
-          {editOf === undefined && <AttachButton staged={staged} />}
+          {canAttach && <AttachButton staged={staged} />}
           <TextInput
             ref={field}
             aria-label={threadRoot ? strings.reply : strings.message}
@@ -117,7 +119,7 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
               onPress={submit}
             />
           ) : (
-            editOf === undefined && <RecordButton recorder={recorder} />
+            canAttach && <RecordButton recorder={recorder} />
           )}
         </View>
       )}

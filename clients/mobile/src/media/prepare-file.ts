@@ -32,7 +32,7 @@ export async function prepareFile(
     }
     if (kind === 'document' || file.mimeType === 'image/gif')
       return await use({ ...file, removesLocation: true });
-    const image = await encoder.decode(file.uri);
+    const image = await encoder.load(file);
     const photo = await encoder.encode(image, computeUploadSize(image) ?? image, 0.8);
     const name = file.name.replace(/\.[^.]*$|$/, '.jpg');
     await use({ ...photo, ...(await renderSmall(encoder, image)), name, mimeType: 'image/jpeg' });
@@ -93,6 +93,14 @@ class Encoder {
   hold<T extends { release(): void }>(object: T): T {
     this.#held.push(object);
     return object;
+  }
+
+  /** A camera's full resolution can exceed the app's memory, so the decoder scales the photo down. */
+  async load({ uri, width, height }: LocalFile): Promise<ImageRef> {
+    const size = width && height ? computeUploadSize({ width, height }) : undefined;
+    const side = size && Math.max(size.width, size.height);
+    const bounds = side === undefined ? {} : { maxWidth: side, maxHeight: side };
+    return this.hold(await this.hold(ImageManipulator.manipulate(uri, bounds)).renderAsync());
   }
 
   async decode(source: Source, width?: number): Promise<ImageRef> {

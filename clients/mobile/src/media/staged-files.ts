@@ -84,6 +84,7 @@ export function useRecoveredFiles(): void {
       const leftovers = listTemporaryFiles();
       const picked = await takePendingFiles();
       const [owner, key] = picked.length > 0 ? getTargetFile().textSync().split('\n') : [];
+      savePickerTarget(session, undefined);
       if (key !== undefined && owner === getOwner(session))
         for (const file of picked)
           showToast((await stageFile(session, key, file))?.text ?? strings.fileRecovered);
