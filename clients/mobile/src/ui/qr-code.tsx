@@ -1,6 +1,6 @@
 /** A QR code. It is dark on light in both themes, because some phones cannot scan other colors. */
 import { buildQrPath } from '@parley/sdk/internal';
-import { generate } from 'lean-qr/nano';
+import { generate } from 'lean-qr';
 import { useMemo } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { Path, Svg } from 'react-native-svg';
