@@ -1,5 +1,5 @@
 /** Downloads a message's files, and passes them to other apps. */
-import { type Attachment, ClientError, type MessageRow } from '@parley/sdk';
+import { type Attachment, type Client, ClientError, type MessageRow } from '@parley/sdk';
 import type { OpenOptions } from '@parley/sdk/media';
 import { useConnection } from '@parley/sdk/react';
 import { File } from 'expo-file-system';
@@ -29,16 +29,38 @@ export interface Download {
 }
 
 export function useLoad(ref: FileRef, method: 'open' | 'thumbnail' = 'open'): Load {
-  const { files } = useSession();
+  const { files, client } = useSession();
   const { conversationId, row, index, file } = ref;
   const { key, sequence } = row;
-  return async (options) => {
+  const load: Load = async (options) => {
     const uri = await (sequence === undefined
       ? files?.waiting(key).then((uris) => uris[index])
       : files?.[method](file, { conversationId, sequence }, options));
     if (uri === undefined) throw new Error('the message is no longer pending');
     return uri;
   };
+  // The app reconnects whenever the user returns to it, and only a cached file loads meanwhile.
+  return (options) => {
+    const wasLive = client.connection.get().phase === 'live';
+    return load(options).catch(async (error: unknown) => {
+      if (wasLive || !(await waitForConnection(client)) || options.signal?.aborted) throw error;
+      return load(options);
+    });
+  };
+}
+
+/** Resolves to false if the connection attempt in progress fails or is slow. */
+function waitForConnection({ connection }: Client): Promise<boolean> {
+  return new Promise((resolve) => {
+    const check = (): void => {
+      const { phase, slow } = connection.get();
+      if ((phase === 'connecting' || phase === 'catching-up') && !slow) return;
+      unsubscribe();
+      resolve(phase === 'live');
+    };
+    const unsubscribe = connection.subscribe(check);
+    check();
+  });
 }
 
 export function useDownload(load: Load): Download {
