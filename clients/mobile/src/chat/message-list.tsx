@@ -70,6 +70,7 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
   const onViewableItemsChanged = useReadMarker(conversation, state, hasArrived && isVisible);
   // The list reports each edge only once, so the handlers are absent while they could not load anything.
   const canLoad = hasArrived && state.loading === undefined;
+  const isAway = isScrolledUp || !state.atEnd;
   const firstUnread = findRow(state, state.newFrom);
   useEffect(() => timeline.follow(!isScrolledUp), [timeline, isScrolledUp]);
   if (rows.length === 0) return <NoMessages state={state} jump={jump} />;
@@ -80,13 +81,12 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
         inverted
         data={rows}
         initialNumToRender={20}
+        windowSize={7}
         keyboardShouldPersistTaps="handled"
         keyboardDismissMode={Platform.OS === 'web' ? 'none' : 'on-drag'}
         contentContainerStyle={{ paddingVertical: 8 }}
-        maintainVisibleContentPosition={{
-          minIndexForVisible: 0,
-          ...(state.atEnd && { autoscrollToTopThreshold: NEAR_END_PIXELS }),
-        }}
+        // After an insertion, this option stops viewability reports until the next scroll event, which a short chat never has.
+        maintainVisibleContentPosition={isAway ? { minIndexForVisible: 0 } : undefined}
         onScroll={({ nativeEvent }) => setScrolledUp(nativeEvent.contentOffset.y > NEAR_END_PIXELS)}
         onEndReached={canLoad ? () => void timeline.more('older') : undefined}
         onStartReached={canLoad && !state.atEnd ? () => void timeline.more('newer') : undefined}
@@ -102,7 +102,7 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
           />
         )}
       />
-      {(isScrolledUp || !state.atEnd) && (
+      {isAway && (
         <View style={{ position: 'absolute', end: 12, bottom: 12 }}>
           <IconButton
             icon="down"
