@@ -18,11 +18,14 @@ import { Button, Label } from '../ui/controls.tsx';
 import { describeReason } from '../ui/errors.ts';
 
 export function isEncryptionProblem(state: SendState): boolean {
+  if (state.is === 'SENDING') return state.waitReason !== undefined;
   return state.is === 'FAILED' && ['ENCRYPTION_MISMATCH', 'KEYS_EXHAUSTED'].includes(state.reason);
 }
 
 export function SendProblem({ pending }: { pending: MessageRef }) {
   const state = useStore(pending.state);
+  if (state.is === 'SENDING' && state.waitReason)
+    return <Hint text={describeReason(state.waitReason)} />;
   if (state.is !== 'FAILED' || !isEncryptionProblem(state)) return null;
   // `retry` sends such a message in plaintext, so the button says so.
   const isPlain = state.metadata?.['cause'] === 'not_encrypted';

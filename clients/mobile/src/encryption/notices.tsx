@@ -18,7 +18,6 @@ import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
-import { describeReason } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { explainPlaintext } from './rows.tsx';
 import { useEncryption, useHasEncryptedChats } from './use-encryption.ts';
@@ -64,7 +63,6 @@ export function ChatNotice({ conversation }: { conversation: Conversation }) {
   const isPlain = isAutomatic && info.kind === 'direct' && !info.encrypted;
   const needsKeys = isPlain && !info.onServer && !info.plainBecause && phase === 'locked';
   const isUnlocking = useUnlockIfUnused(needsKeys ? e2ee : undefined);
-  if (info.failed === 'KEYS_EXHAUSTED') return <Notice text={describeReason(info.failed)} />;
   if (needsKeys && !isUnlocking) return <Notice text={strings.linkToStart} step="unlock" />;
   if (!isPlain || (info.plainBecause ?? 'optional') === 'optional') return null;
   if (wouldStartPlaintext(info)) return <Notice text={explainPlaintext(info, name)} />;
