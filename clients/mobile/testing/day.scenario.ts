@@ -4,7 +4,9 @@ import { chapter } from './day.ts';
 
 const CHAPTERS = ['joining', 'talking', 'media', 'people', 'encryption', 'offline'];
 
-for (const name of process.env['CHAPTER']?.split(',') ?? CHAPTERS)
+const selected = process.env['CHAPTER'] as string | undefined;
+
+for (const name of selected?.split(',') ?? CHAPTERS)
   chapter(name, () => void jest.requireActual(`./day/${name}.ts`), {
     signedIn: name !== 'joining',
   });

@@ -15,14 +15,19 @@ describe("the mobile app's native bundle", () => {
   });
 
   for (const platform of ['ios', 'android'])
-    it(`compiles to Hermes bytecode for ${platform}, with the SDK and native push`, () => {
+    it(`compiles to Hermes bytecode for ${platform}, with the SDK, native push and encryption`, () => {
       const [path = '', ...others] = globSync(`.expo/native/_expo/static/js/${platform}/*.hbc`, {
         cwd: APP,
       });
       assert.deepEqual(others, []);
       const bundle = readFileSync(join(APP, path));
       assert.equal(bundle.toString('hex', 0, 8), HERMES_MAGIC);
-      for (const text of ['parley.v1.json', 'parley_quiet', 'ExpoSecureStore'])
+      for (const text of [
+        'parley.v1.json',
+        'parley_quiet',
+        'ExpoSecureStore',
+        'MLS_128_DHKEMX25519',
+      ])
         assert.ok(bundle.includes(text), text);
     });
 });

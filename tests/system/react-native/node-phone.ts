@@ -35,6 +35,7 @@ export function createExpoCrypto(onChunk: (bytes: number) => void) {
       }),
     },
     async aesEncryptAsync(
+      this: void,
       plaintext: Uint8Array,
       key: Uint8Array,
       { nonce, additionalData }: Aad & { nonce: { bytes: Uint8Array } },
@@ -51,7 +52,12 @@ export function createExpoCrypto(onChunk: (bytes: number) => void) {
         },
       };
     },
-    async aesDecryptAsync({ nonce, bytes, tagBytes }: Sealed, key: Uint8Array, options: Aad) {
+    async aesDecryptAsync(
+      this: void,
+      { nonce, bytes, tagBytes }: Sealed,
+      key: Uint8Array,
+      options: Aad,
+    ) {
       const decipher = createDecipheriv(getName(key), key, nonce).setAAD(options.additionalData);
       const plaintext = decipher
         .setAuthTag(bytes.subarray(-tagBytes))

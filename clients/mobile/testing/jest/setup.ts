@@ -1,7 +1,7 @@
 /** Makes Jest's sandbox resemble Hermes, and fails a test in which the app logs an error. */
 import { performance } from 'node:perf_hooks';
 import * as streams from 'node:stream/web';
-import { format, types } from 'node:util';
+import { format } from 'node:util';
 import { afterEach } from '@jest/globals';
 
 for (const name of [
@@ -30,7 +30,9 @@ Object.assign(globalThis, {
 Object.defineProperty(Error, Symbol.hasInstance, {
   value(this: ErrorConstructor, value: unknown): boolean {
     const isInstance = Function.prototype[Symbol.hasInstance].call(this, value);
-    return isInstance || (this === Error && types.isNativeError(value));
+    return (
+      isInstance || (this === Error && Object.prototype.toString.call(value) === '[object Error]')
+    );
   },
 });
 
