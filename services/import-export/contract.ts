@@ -259,7 +259,7 @@ export interface SkipInfo {
 
 /** A channel that was public in one of several workspaces must not become visible to the users of the others. */
 export const PRIVATE_CHANNEL_WARNING =
-  'public channels in an export of several teams or workspaces (imported as private groups, which their owners can make public)';
+  'public channels in an export of several teams or workspaces (imported as private channels, which their owners can make public)';
 
 /** Counts a message and the items that belong to it. */
 export function countItems(message: SourceMessage): Partial<Record<ItemKind, number>> {

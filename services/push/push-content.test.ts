@@ -30,7 +30,7 @@ describe('notification content', () => {
   it('describes files in each reader’s language', () => {
     const attachments = [{ name: 'IMG_4021.webp', mimeType: 'image/webp' }];
     const message = messages.fromJson({ content: { message: { attachments } } });
-    const bodies = ['', 'de-AT', 'fr'].map(
+    const bodies = ['', 'de-AT', 'sw'].map(
       (language) =>
         buildPushMessage(createContext('', { message, language }), { preview: 'full' }).body,
     );

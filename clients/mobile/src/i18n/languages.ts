@@ -12,6 +12,11 @@ export const LANGUAGES: Readonly<Record<string, Language>> = {
   en: { name: 'English' },
   de: { name: 'Deutsch' },
   es: { name: 'Español', isMachineTranslated: true },
+  fr: { name: 'Français', isMachineTranslated: true },
+  pt: { name: 'Português (Brasil)', isMachineTranslated: true },
+  ru: { name: 'Русский', isMachineTranslated: true },
+  hi: { name: 'हिन्दी', isMachineTranslated: true },
+  zh: { name: '简体中文', isMachineTranslated: true },
   ja: { name: '日本語', isMachineTranslated: true },
   ar: { name: 'العربية', direction: 'rtl', isMachineTranslated: true },
 };

@@ -20,9 +20,9 @@ describe('strings', () => {
   after(() => select('en'));
 
   it('use the reader’s first supported language, or English', () => {
-    assert.equal(matchLanguage('fr-FR', 'de-AT', 'en-GB'), 'de');
+    assert.equal(matchLanguage('sw-KE', 'de-AT', 'en-GB'), 'de');
     assert.equal(matchLanguage(' JA_jp'), 'ja');
-    assert.equal(matchLanguage('fr', 'arn', 'constructor', ''), 'en');
+    assert.equal(matchLanguage('sw', 'arn', 'constructor', ''), 'en');
   });
 
   it('address the reader with correct grammar in German', () => {
