@@ -1,10 +1,12 @@
 /** Runs commands in the mobile app's folder, and serves its web build. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -46,10 +48,12 @@ export function runInApp(command: string): Promise<string> {
 
 /** Runs one of the app's Jest scenarios, and fails unless it has tests and all of them have passed. */
 export async function runScenario(name: string, platform: 'android' | 'ios'): Promise<void> {
-  const output = await runInApp(
-    `npm test -s -- testing/${name}.scenario.ts --json --verbose=false --selectProjects ${platform}`,
-  );
-  const result = JSON.parse(output) as { numPassedTests: number; numTotalTests: number };
+  const report = join(tmpdir(), `parley-jest-${randomUUID()}.json`);
+  const flags = `--json --outputFile=${report} --verbose=false --selectProjects ${platform}`;
+  const text = await runInApp(`npm test -s -- testing/${name}.scenario.ts ${flags}`)
+    .then(() => readFile(report, 'utf8'))
+    .finally(() => rm(report, { force: true }));
+  const result = JSON.parse(text) as { numPassedTests: number; numTotalTests: number };
   assert.ok(result.numTotalTests > 0, `${name}.scenario.ts ran no tests`);
   assert.equal(result.numPassedTests, result.numTotalTests);
 }
