@@ -246,10 +246,11 @@ export class DishonestSimulation {
     if (this.#validKey === undefined) return;
     const device = await this.#start(ANA);
     await device.e2ee.recover(this.#validKey.code);
-    const recovered = await this.#decryptAllTexts(device);
     // The server may have dropped vault entries or commits, so the standard is what a newly linked device reads.
     const holder = this.#devices.find(({ parts }) => parts.user === ANA) ?? device;
     const readable = await this.#decryptAllTexts(await this.#link(holder));
+    // This device reads last, because a repair in progress can still add secrets to the vault.
+    const recovered = await this.#decryptAllTexts(device);
     for (const { text } of this.#written.filter((each) => readable.has(each.text)))
       if (recovered.has(text)) this.#outcome.recovered++;
       else this.#outcome.faults.push(`recovery: the key did not restore "${text}"`);
