@@ -323,8 +323,11 @@ step(
     await tap('Link this device');
     const code = await readCode(/^(\w{4} ){3}\w{4}$/);
     assert.match(await readQrCode('QR code for linking a device'), /#\/device\/approve\//);
-    // This adds a device without encryption, so the DM can no longer start encrypted.
-    await server.logIn(cy.username);
+    // Cy starts the DM first, from a client without encryption.
+    const plain = await server.connect(await server.logIn(cy.username));
+    const { session } = await phone.account.load();
+    const chat = plain.direct(session?.client.me.get().userId ?? '');
+    await chat.send({ text: { body: 'Hello Ben' } }).accepted;
     await web.openEncryptionSettings(benPage);
     await press(benPage, 'Link a device');
     await benPage.getByLabel('Or enter the code from the new device').fill(code);
