@@ -902,7 +902,7 @@ ShownMessage.content: UTF-8 JSON, byte for byte as it was before encryption.
 ListDevicesResponse.nextPageToken: A page has up to 200 entries, most recently used first. The token is empty on the last page.
 TestPushResponse.taken: True if the provider accepted the notification.
 TestPushResponse.answer: The provider's response, or the reason it was not contacted.
-BeginProviderRequest.returnUrl: The page that the provider redirects the user back to. It must be on this server, on an allowed origin, or on the user's own machine, and it must be registered with the provider.
+BeginProviderRequest.returnUrl: The page that the provider redirects the user back to. It must be on this server, on an allowed origin, or on the user's own machine, and it must be registered with the provider. The mobile app sends \`parley://sign-in\`. The provider then redirects to this server's \`/sign-in\`, which links to \`parley://sign-in/{encoded origin}?{response}\`.
 BeginProviderRequest.reauthenticate: Makes the provider request credentials even if the browser is signed in there. Set it after a sign-out, and after STEP_UP_REQUIRED.
 BeginProviderResponse.url: The provider's sign-in page, which the client opens next.
 ContinueRequest.returnedUrl: After BeginProvider, the full URL that the user was redirected back to.

@@ -3,8 +3,13 @@ import arMessages from './messages/ar.json' with { type: 'json' };
 import deMessages from './messages/de.json' with { type: 'json' };
 import enMessages from './messages/en.json' with { type: 'json' };
 import esMessages from './messages/es.json' with { type: 'json' };
+import frMessages from './messages/fr.json' with { type: 'json' };
+import hiMessages from './messages/hi.json' with { type: 'json' };
 import jaMessages from './messages/ja.json' with { type: 'json' };
-export const MESSAGES: Readonly<Record<string, object>> = { 'ar': arMessages, 'de': deMessages, 'en': enMessages, 'es': esMessages, 'ja': jaMessages };
+import ptMessages from './messages/pt.json' with { type: 'json' };
+import ruMessages from './messages/ru.json' with { type: 'json' };
+import zhMessages from './messages/zh.json' with { type: 'json' };
+export const MESSAGES: Readonly<Record<string, object>> = { 'ar': arMessages, 'de': deMessages, 'en': enMessages, 'es': esMessages, 'fr': frMessages, 'hi': hiMessages, 'ja': jaMessages, 'pt': ptMessages, 'ru': ruMessages, 'zh': zhMessages };
 
 export type Messages = {
   photo: string;

@@ -23,7 +23,8 @@ export const file_parley_client_v1_sign_in: GenFile = /*@__PURE__*/
 export type BeginProviderRequest = Message<"parley.client.v1.BeginProviderRequest"> & {
   /**
    * The page that the provider redirects the user back to. It must be on this server, on an allowed origin, or on the
-   * user's own machine, and it must be registered with the provider.
+   * user's own machine, and it must be registered with the provider. The mobile app sends `parley://sign-in`. The
+   * provider then redirects to this server's `/sign-in`, which links to `parley://sign-in/{encoded origin}?{response}`.
    *
    * @generated from field: string return_url = 1;
    */
