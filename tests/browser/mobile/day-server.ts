@@ -53,6 +53,15 @@ export class DayServer extends RunningServer {
     return this.logIn(username);
   }
 
+  /** Like `signUp`, but leaves no device signed in. A device without encryption would keep new DMs unencrypted. */
+  async register(displayName: string): Promise<{ url: string; username: string }> {
+    const username = web.uniqueUsername('user');
+    const auth = createAuth({ url: this.url });
+    await auth.signUp({ username, password: web.PASSWORD, displayName });
+    await auth.signOut();
+    return { url: this.url, username };
+  }
+
   async logIn(username: string): Promise<Person> {
     const caller = await logIn(this.url, username);
     const call = async <T>(route: string, body?: unknown): Promise<T> => {
