@@ -1,6 +1,6 @@
 /**
  * Extracts the citations that say what each test covers. Tests can cite requirements from
- * docs/contribute/requirements.md (`R016`), conformance cases (`case 17`, `cases 1, 2`), the web client's acceptance
+ * docs/contribute/*requirements.md (`R016`), conformance cases (`case 17`, `cases 1, 2`), the web client's acceptance
  * cases (`web case 5`, or `case 5` in a browser test) and the SDK's invariants (`S4`). tools/rows.ts lists the
  * documents that define them. A citation can appear in a test's title or in a comment above the test.
  */

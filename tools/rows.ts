@@ -1,5 +1,5 @@
 /**
- * `npm run rows` lists every requirement in docs/contribute/requirements.md and every case and invariant in the design
+ * `npm run rows` lists every requirement in docs/contribute/*requirements.md and every case and invariant in the design
  * documents, along with the tests that cite them. It also lists the ones that are not cited by any test. `--brief`
  * prints only the counts. It always exits with 0, because it reports coverage without enforcing it.
  */
@@ -81,7 +81,9 @@ function main(): void {
   const lists = [
     {
       heading: 'Requirements',
-      rows: parseRequirements(readSource('docs/contribute/requirements.md')),
+      rows: ['requirements.md', 'server-requirements.md'].flatMap((page) =>
+        parseRequirements(readSource(`docs/contribute/${page}`)),
+      ),
     },
     {
       heading: 'Conformance',
