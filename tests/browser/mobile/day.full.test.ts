@@ -5,7 +5,9 @@
 import { before, describe, it } from 'mocha';
 import { installApp, runScenario } from './app-build.ts';
 
-describe("the mobile app's screens", () => {
+describe("the mobile app's screens", function () {
+  // A day takes several minutes, and longer while Babel's cache is empty.
+  this.timeout(1_500_000);
   before(installApp);
 
   for (const platform of ['android', 'ios'] as const)
