@@ -2,7 +2,7 @@
 import { ClientProvider } from '@parley/sdk/react';
 import { hasSessionEnded, type PasswordAccountState } from '@parley/sdk/react-native';
 import { useEffect, useRef, useState } from 'react';
-import { StatusBar } from 'react-native';
+import { Platform, StatusBar, View } from 'react-native';
 import { SafeAreaProvider } from 'react-native-safe-area-context';
 import { account } from './account/account.ts';
 import { ServerInfoLoader } from './account/server-info.ts';
@@ -16,15 +16,17 @@ import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
 import { Confirm } from './ui/sheet.tsx';
 import { useIsDark } from './ui/theme.ts';
 import { Toasts } from './ui/toast.tsx';
-import { strings } from './i18n/strings.ts';
+import { language, strings } from './i18n/strings.ts';
 
 export function App() {
   useEffect(watchSystemLinks, []);
   return (
     <SafeAreaProvider>
       <StatusBar barStyle={useIsDark() ? 'light-content' : 'dark-content'} />
-      <Content />
-      <Toasts />
+      <View {...(Platform.OS === 'web' && { lang: language })} style={{ flex: 1 }}>
+        <Content />
+        <Toasts />
+      </View>
     </SafeAreaProvider>
   );
 }

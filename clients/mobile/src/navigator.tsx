@@ -8,7 +8,6 @@ import {
 } from '@react-navigation/native';
 import { createNativeStackNavigator } from '@react-navigation/native-stack';
 import { useEffect, useState } from 'react';
-import { I18nManager } from 'react-native';
 import { useSession } from './account/session-context.ts';
 import { ChatScreen } from './chat/chat-screen.tsx';
 import { ThreadScreen } from './chat/thread-screen.tsx';
@@ -34,6 +33,7 @@ import { SearchScreen } from './search/search-screen.tsx';
 import { DeleteAccountScreen } from './settings/delete-account-screen.tsx';
 import { ProfileScreen } from './settings/profile-screen.tsx';
 import { SettingsScreen } from './settings/settings-screen.tsx';
+import { isMirrored } from './ui/direction.ts';
 import { useColors } from './ui/theme.ts';
 
 const Stack = createNativeStackNavigator<Routes>();
@@ -64,7 +64,7 @@ export function Navigator() {
     <NavigationContainer
       ref={navigation}
       theme={theme}
-      direction={I18nManager.isRTL ? 'rtl' : 'ltr'}
+      direction={isMirrored ? 'rtl' : 'ltr'}
       documentTitle={{ enabled: false }}
       onReady={() => setReady(true)}
     >

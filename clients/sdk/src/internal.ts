@@ -46,3 +46,4 @@ export * from './ui/qr-path.ts';
 export * from './ui/announcer.ts';
 export * from './ui/use-users.ts';
 export * from './ui/linked-devices.ts';
+export * from './ui/starts-unread.ts';

@@ -9,7 +9,7 @@ import {
 } from '@parley/sdk';
 import { useSendState } from '@parley/sdk/react';
 import { ActivityIndicator, Pressable, StyleSheet, View } from 'react-native';
-import { useName } from '../account/avatar.tsx';
+import { Avatar, useName, useNameColor } from '../account/avatar.tsx';
 import { isEncryptionProblem, SendProblem, Undecrypted } from '../encryption/message-problems.tsx';
 import { Attachments } from '../media/attachments.tsx';
 import { describeFileFailure } from '../media/file-problems.ts';
@@ -52,34 +52,48 @@ export function Bubble({
   const pending = row.pending ?? row.change;
   const { poll, card } = content;
   const shared = { conversation, row, onLongPress: onActions };
-  const showsSender = !mine && !isContinuation && row.sender !== conversation.info.get().peer;
+  const nameColor = useNameColor(row.sender);
+  const hasAvatar = !mine && row.sender !== conversation.info.get().peer;
+  const showsSender = hasAvatar && !isContinuation;
   return (
     <View
       testID="message"
       style={[
         styles.row,
         { alignItems: mine ? 'flex-end' : 'flex-start', paddingTop: isContinuation ? 1 : 7 },
+        hasAvatar && styles.indented,
       ]}
     >
+      {showsSender && (
+        <View style={styles.avatar}>
+          <Avatar id={row.sender} peer={row.sender} name={sender} size={30} />
+        </View>
+      )}
       <Pressable
         accessible={false}
         tabIndex={-1}
         onLongPress={onActions}
         style={[
           styles.bubble,
-          mine ? styles.outgoing : styles.incoming,
+          !isContinuation && (mine ? styles.outgoing : styles.incoming),
+          hasAvatar && { maxWidth: '90%' },
           { backgroundColor: mine ? colors.outgoing : colors.incoming },
         ]}
       >
         {showsSender && (
-          <Label size="small" color="accent" style={styles.bold}>
+          <Label size="small" numberOfLines={1} style={[styles.bold, { color: nameColor }]}>
             {sender}
           </Label>
         )}
         {content.forwardOf ? <Note text={strings.forwarded} /> : null}
         {isPlaintext && <Note text={strings.plaintextMessage} />}
         {quote && <QuoteButton quote={quote} onPress={() => onJump(quote.sequence)} />}
-        {content.attachments && <Attachments {...shared} />}
+        {content.attachments && (
+          <Attachments
+            {...shared}
+            isFirst={!(showsSender || content.forwardOf || isPlaintext || quote)}
+          />
+        )}
         {card && (
           <LinkPreview
             card={card}
@@ -222,8 +236,10 @@ function Failure({ pending, isSend }: { pending: MessageRef; isSend: boolean }) 
 const styles = StyleSheet.create({
   row: { paddingHorizontal: 12, paddingBottom: 2 },
   bubble: { maxWidth: '82%', paddingHorizontal: 12, paddingVertical: 7, borderRadius: 18 },
-  incoming: { borderBottomStartRadius: 6 },
-  outgoing: { borderBottomEndRadius: 6 },
+  incoming: { borderTopStartRadius: 6 },
+  outgoing: { borderTopEndRadius: 6 },
+  indented: { paddingStart: 46 },
+  avatar: { position: 'absolute', start: 10, top: 7 },
   body: { flexDirection: 'row', flexWrap: 'wrap', alignItems: 'flex-end', columnGap: 8 },
   status: { flexDirection: 'row', alignItems: 'center', gap: 3, marginStart: 'auto' },
   quote: {

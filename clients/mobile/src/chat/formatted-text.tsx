@@ -5,20 +5,13 @@ import { type Block, type Segment, toBlocks } from '@parley/sdk/markup';
 import { useClient, usePerson } from '@parley/sdk/react';
 import { findShortLinks } from '@parley/sdk/short-links';
 import { createContext, useContext, useMemo } from 'react';
-import {
-  I18nManager,
-  Platform,
-  ScrollView,
-  StyleSheet,
-  Text,
-  type TextStyle,
-  View,
-} from 'react-native';
+import { Platform, ScrollView, StyleSheet, Text, type TextStyle, View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
 import { canReorder } from '../i18n/catalog.ts';
 import { language } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';
+import { isMirrored, TEXT_END, TEXT_START } from '../ui/direction.ts';
 import { useColors } from '../ui/theme.ts';
 import { LinkContext } from './links.tsx';
 
@@ -88,7 +81,11 @@ function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { bloc
   if (is === 'text') return <Paragraph pieces={pieces} />;
   if (is === 'heading') return <Paragraph pieces={pieces} isHeading />;
   if (is === 'pre')
-    return <Label style={[styles.code, { backgroundColor: inset }]}>{pieces[0]?.text}</Label>;
+    return (
+      <Label style={[styles.code, styles.leftToRight, { backgroundColor: inset }]}>
+        {pieces[0]?.text}
+      </Label>
+    );
   if (is === 'quote')
     return (
       <View style={[styles.quote, { marginVertical: 2, borderColor: muted }]}>
@@ -116,7 +113,7 @@ function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { bloc
         ))}
       </ScrollView>
     );
-  const flexDirection = isRightToLeft === I18nManager.isRTL ? 'row' : 'row-reverse';
+  const flexDirection = isRightToLeft === isMirrored ? 'row' : 'row-reverse';
   return (
     <View style={{ flexDirection, gap: 6 }}>
       <View style={{ width: Math.min(level, 12) * 6 }} />
@@ -139,7 +136,11 @@ function Paragraph({ pieces, isHeading }: { pieces: readonly Segment[]; isHeadin
   }
   return (
     <Label
-      style={[{ flexShrink: 1 }, isHeading && STYLES['bold'], isRightToLeft && styles.rightToLeft]}
+      style={[
+        { flexShrink: 1 },
+        isHeading && STYLES['bold'],
+        isRightToLeft ? styles.rightToLeft : styles.leftToRight,
+      ]}
     >
       {mark}
       {groups.map((group, i) => (
@@ -202,6 +203,6 @@ const styles = StyleSheet.create({
   quote: { paddingStart: 8, borderStartWidth: 3 },
   link: { textDecorationLine: 'underline' },
   mention: { fontWeight: '600' },
-  // A right-to-left layout swaps the meanings of `left` and `right`.
-  rightToLeft: { writingDirection: 'rtl', textAlign: I18nManager.isRTL ? 'left' : 'right' },
+  rightToLeft: { writingDirection: 'rtl', textAlign: isMirrored ? TEXT_START : TEXT_END },
+  leftToRight: { textAlign: isMirrored ? TEXT_END : TEXT_START },
 });

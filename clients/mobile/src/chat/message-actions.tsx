@@ -5,6 +5,7 @@ import { useInfo } from '@parley/sdk/react';
 import { setStringAsync } from 'expo-clipboard';
 import { useState } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
+import { useName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ShareRows } from '../media/share-rows.tsx';
 import { useRoutes } from '../routes.ts';
@@ -14,7 +15,8 @@ import { Row } from '../ui/rows.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useColors } from '../ui/theme.ts';
 import { showToast } from '../ui/toast.tsx';
-import { getBubbleText } from './content.ts';
+import { QuoteView } from './bubble.tsx';
+import { getBubbleText, summarizeRow } from './content.ts';
 
 const REACTIONS = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
@@ -28,6 +30,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   const colors = useColors();
   const navigation = useRoutes();
   const info = useInfo(conversation);
+  const sender = useName(row.sender);
   const offers = useHasFeature();
   const [isDeleting, setDeleting] = useState(false);
   const { id: conversationId, draft } = conversation;
@@ -61,6 +64,9 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
     );
   return (
     <Sheet title={strings.messageActions} isMenu onClose={onClose}>
+      <View style={{ paddingHorizontal: 20, paddingBottom: 8 }}>
+        <QuoteView title={row.mine ? strings.youName : sender} text={summarizeRow(row)} />
+      </View>
       {sequence !== undefined && offers('reactions', info) && (
         <View style={styles.reactions}>
           {REACTIONS.map((emoji) => {

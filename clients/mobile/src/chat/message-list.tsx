@@ -1,6 +1,6 @@
 /** The scrolling list of messages, which loads history and marks visible messages as read. */
 import type { Conversation, MessageRow, Row, Timeline, TimelineState } from '@parley/sdk';
-import { appendPreviews } from '@parley/sdk/internal';
+import { appendPreviews, startsUnread } from '@parley/sdk/internal';
 import { useMe, useStore } from '@parley/sdk/react';
 import { AndroidHaptics, impactAsync, performAndroidHapticsAsync } from 'expo-haptics';
 import { memo, useCallback, useEffect, useMemo, useState } from 'react';
@@ -13,7 +13,7 @@ import { formatDay, isSameDay } from '../ui/time.ts';
 import { Bubble, WaitingBubble } from './bubble.tsx';
 import { isPreview } from './content.ts';
 import { MessageActions } from './message-actions.tsx';
-import { Line, ServiceLine } from './service-line.tsx';
+import { Divider, Line, ServiceLine } from './service-line.tsx';
 import { type Jump, useScroll } from './use-scroll.ts';
 import { strings } from '../i18n/strings.ts';
 
@@ -36,6 +36,7 @@ interface ItemProps extends Pick<MessageListProps, 'conversation' | 'jump' | 'on
   readonly onActions: (key: string) => void;
 }
 
+const FIRST_ROWS = 20;
 const NEAR_END_PIXELS = 80;
 /** Rows that only pass by during a jump are not marked as read. */
 const READ_DELAY_MS = 400;
@@ -43,7 +44,7 @@ const VIEWABILITY = { viewAreaCoveragePercentThreshold: 1 };
 
 export function MessageList({ conversation, timeline, jump, isVisible, onJump }: MessageListProps) {
   const state = useStore(timeline);
-  const { channel: isChannel, plaintextThrough = 0 } = useStore(conversation.info);
+  const { channel: isChannel, plaintextThrough = 0, role } = useStore(conversation.info);
   const previews = useStore(conversation.previews);
   const { userId } = useMe();
   const rows = useMemo(() => {
@@ -66,13 +67,19 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
     Keyboard.dismiss();
     select(key);
   }, []);
-  const { hasArrived, listProps } = useScroll<Row>(jump, findIndex(state, rows, jump));
+  const [markedFrom] = useState(conversation.info.get().unreadFrom);
+  const firstUnread = state.rows.find(
+    (row) => row.is !== 'hole' && startsUnread(row, state.newFrom ?? Infinity, markedFrom),
+  );
+  const { hasArrived, listProps } = useScroll<Row>(jump, findIndex(state, rows, jump, firstUnread));
   const onViewableItemsChanged = useReadMarker(conversation, state, hasArrived && isVisible);
   // The list reports each edge only once, so the handlers are absent while they could not load anything.
   const canLoad = hasArrived && state.loading === undefined;
   const isAway = isScrolledUp || !state.atEnd;
-  const firstUnread = findRow(state, state.newFrom);
   useEffect(() => timeline.follow(!isScrolledUp), [timeline, isScrolledUp]);
+  // A list that is shorter than the screen never scrolls, so it cannot report its edge.
+  const gap = rows.length < FIRST_ROWS ? rows.find((row) => row.is === 'hole')?.before : undefined;
+  useEffect(() => void (gap !== undefined && timeline.more('older')), [timeline, gap, role]);
   if (rows.length === 0) return <NoMessages state={state} jump={jump} />;
   return (
     <>
@@ -80,7 +87,7 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
         {...listProps}
         inverted
         data={rows}
-        initialNumToRender={20}
+        initialNumToRender={FIRST_ROWS}
         windowSize={7}
         keyboardShouldPersistTaps="handled"
         keyboardDismissMode={Platform.OS === 'web' ? 'none' : 'on-drag'}
@@ -142,7 +149,7 @@ const Item = memo(function Item(props: ItemProps) {
   return (
     <View>
       {isNewDay && <Line text={formatDay(row.timeMs)} />}
-      {isFirstUnread && <Line text={strings.newMessages} />}
+      {isFirstUnread && <Divider text={strings.newMessages} />}
       {row.is === 'service' && <ServiceLine row={row} isChannel={props.isChannel} />}
       {row.is === 'service' && <KeyChangeAdvice conversation={conversation} row={row} />}
       {row.is === 'waiting' && <WaitingBubble conversation={conversation} row={row} />}
@@ -158,6 +165,7 @@ const Item = memo(function Item(props: ItemProps) {
             row={row}
             isContinuation={
               !isNewDay &&
+              !isFirstUnread &&
               previous.is === 'message' &&
               previous.sender === row.sender &&
               !previous.thread?.replyCount
@@ -171,7 +179,7 @@ const Item = memo(function Item(props: ItemProps) {
       {row.is === 'message' &&
         row.sequence !== undefined &&
         row.sequence === conversation.threadRoot && (
-          <Line text={strings.replies(row.thread?.replyCount ?? 0)} />
+          <Divider text={strings.replies(row.thread?.replyCount ?? 0)} />
         )}
     </View>
   );
@@ -199,17 +207,19 @@ function useReadMarker(conversation: Conversation, { rows }: TimelineState, isRe
 }
 
 /** Returns the target's index in the inverted list, or undefined while the target is loading. */
-function findIndex(state: TimelineState, rows: readonly Row[], { to }: Jump): number | undefined {
+function findIndex(
+  state: TimelineState,
+  rows: readonly Row[],
+  { to }: Jump,
+  firstUnread: Row | undefined,
+): number | undefined {
   if (state.loading === 'jump' || state.rows.length === 0) return undefined;
   if (to === 'latest') return 0;
-  const row = findRow(state, to === 'first-unread' ? state.newFrom : to);
+  const row =
+    to === 'first-unread' ? firstUnread : state.rows.find((each) => getSequence(each) >= to);
   if (row !== undefined) return rows.indexOf(row);
   // A message that was deleted or has disappeared may have no row.
   return to === 'first-unread' || (state.atEnd && to <= state.head) ? 0 : undefined;
-}
-
-function findRow({ rows }: TimelineState, sequence: number | undefined): Row | undefined {
-  return sequence === undefined ? undefined : rows.find((row) => getSequence(row) >= sequence);
 }
 
 function getSequence(row: Row): number {

@@ -74,7 +74,7 @@ function ServerName({ url }: { url: string }) {
 
 const styles = StyleSheet.create({
   bar: { minHeight: 52, justifyContent: 'center', alignItems: 'flex-start', paddingHorizontal: 6 },
-  heading: { alignItems: 'center', gap: 8 },
+  heading: { alignItems: 'center', gap: 8, marginBottom: 8 },
   logo: { padding: 18, marginBottom: 8, borderRadius: 22 },
   centered: { textAlign: 'center' },
 });

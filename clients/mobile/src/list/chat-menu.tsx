@@ -11,6 +11,7 @@ import { Sheet } from '../ui/sheet.tsx';
 export function ChatMenu({ id, onClose }: { id: string; onClose: () => void }) {
   const conversation = useClient().conversation(id);
   const info = useInfo(conversation);
+  const name = useTitle(info);
   const { pinned, archived } = info;
   const [isMuting, setMuting] = useState(false);
   const renderRow = (icon: IconName, title: string, change: () => void) => (
@@ -24,7 +25,7 @@ export function ChatMenu({ id, onClose }: { id: string; onClose: () => void }) {
     />
   );
   return (
-    <Sheet isMenu title={useTitle(info)} onClose={onClose}>
+    <Sheet isMenu title={isMuting ? strings.mute : name} onClose={onClose}>
       {isMuting ? (
         <MuteDurations conversation={conversation} onDone={onClose} />
       ) : (

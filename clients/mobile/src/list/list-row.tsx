@@ -52,7 +52,7 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
             <Label
               size="small"
               color={unread > 0 && !muted ? 'accent' : 'muted'}
-              style={{ marginStart: 'auto' }}
+              style={{ marginStart: 'auto', flexShrink: 0 }}
             >
               {isSameDay(timeMs, Date.now()) ? formatTime(timeMs) : formatDay(timeMs)}
             </Label>

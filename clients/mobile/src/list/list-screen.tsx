@@ -1,6 +1,6 @@
 /** The conversation list. */
 import type { ConversationRow, Filter } from '@parley/sdk';
-import { useConversations, useMe } from '@parley/sdk/react';
+import { useConnection, useConversations, useMe } from '@parley/sdk/react';
 import { useState } from 'react';
 import { FlatList, Pressable, StyleSheet, View } from 'react-native';
 import { AccountNotice } from '../encryption/notices.tsx';
@@ -28,8 +28,11 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
   const [selected, setSelected] = useState<ConversationRow>();
   const [{ rows, total, freshness }] = useConversations({ filter, text }, ROWS_MAX);
   const isGuest = useMe().kind === 'guest';
-  const hint =
-    filter === 'all' && text === '' && !isGuest ? strings.emptyListHint : strings.emptyFilterHint;
+  const { phase, slow } = useConnection();
+  const isUnfiltered = filter === 'all' && text === '';
+  const isLoading =
+    freshness === 'catching-up' || (isUnfiltered && phase === 'connecting' && !slow);
+  const hint = isUnfiltered && !isGuest ? strings.emptyListHint : strings.emptyFilterHint;
   return (
     <Screen>
       <Header title={strings.chats}>
@@ -68,11 +71,7 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
         }
         ListFooterComponent={total > ROWS_MAX ? <Note text={strings.olderChatsHint} /> : undefined}
         ListEmptyComponent={
-          freshness === 'catching-up' ? (
-            <Spinner />
-          ) : (
-            <EmptyState title={strings.noChats} text={hint} />
-          )
+          isLoading ? <Spinner /> : <EmptyState title={strings.noChats} text={hint} />
         }
       />
       {selected && <ChatMenu id={selected.id} onClose={() => setSelected(undefined)} />}

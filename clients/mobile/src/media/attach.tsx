@@ -101,7 +101,13 @@ function StagedItem({ file, uri, thumbnailUri, onRemove }: DraftFile & { onRemov
   const name = getFileName({ ...file, mimeType });
   const image = thumbnailUri ?? (getFileKind({ mimeType }) === 'picture' ? uri : undefined);
   return (
-    <View style={[styles.line, styles.item, { backgroundColor: field }]}>
+    <View
+      style={[
+        styles.line,
+        styles.item,
+        { backgroundColor: field, paddingStart: waveform ? 10 : 0 },
+      ]}
+    >
       {image !== undefined && <Image alt={name} source={{ uri: image }} style={styles.image} />}
       {waveform !== undefined && (
         <VoicePlayer file={{ ...file, mimeType }} load={async () => uri} />

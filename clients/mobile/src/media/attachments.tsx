@@ -8,7 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { IconButton, Label } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { ErrorText } from '../ui/screen.tsx';
-import { useColors } from '../ui/theme.ts';
+import { AlwaysDark, useColors } from '../ui/theme.ts';
 import { getFileName } from './file-names.ts';
 import { formatSize } from './file-problems.ts';
 import { Progress } from './progress.tsx';
@@ -19,6 +19,8 @@ import { VoicePlayer } from './voice-player.tsx';
 interface AttachmentsProps {
   readonly conversation: Pick<Conversation, 'id'>;
   readonly row: MessageRow;
+  /** Whether nothing precedes the files in their bubble. */
+  readonly isFirst?: boolean;
   readonly onLongPress: () => void;
 }
 
@@ -29,23 +31,25 @@ export function listFiles(conversationId: string, row: MessageRow): FileRef[] {
   return files.map((file, index) => ({ conversationId, row, index, file }));
 }
 
-export function Attachments({ conversation, row, onLongPress }: AttachmentsProps) {
+export function Attachments({ conversation, row, isFirst, onLongPress }: AttachmentsProps) {
   const [viewed, setViewed] = useState<number>();
   const refs = listFiles(conversation.id, row);
   if (refs.length === 0) return null;
   const tiles = refs.filter(({ file }) => /picture|video/.test(getFileKind(file)));
   return (
-    <View style={styles.files}>
-      <View style={styles.tiles}>
-        {tiles.map((ref, position) => (
-          <Tile
-            key={ref.index}
-            {...{ ...ref, onLongPress }}
-            isAlone={tiles.length === 1}
-            onPress={() => setViewed(position)}
-          />
-        ))}
-      </View>
+    <View style={[styles.files, isFirst && tiles.length > 0 && { marginTop: -3 }]}>
+      {tiles.length > 0 && (
+        <View style={styles.tiles}>
+          {tiles.map((ref, position) => (
+            <Tile
+              key={ref.index}
+              {...{ ...ref, onLongPress }}
+              isAlone={tiles.length === 1}
+              onPress={() => setViewed(position)}
+            />
+          ))}
+        </View>
+      )}
       {refs
         .filter((ref) => !tiles.includes(ref))
         .map((ref) => (
@@ -60,7 +64,7 @@ export function Attachments({ conversation, row, onLongPress }: AttachmentsProps
 }
 
 function Tile(props: ItemProps & { isAlone: boolean; onPress: () => void }) {
-  const { inset, surface } = useColors();
+  const { inset } = useColors();
   const { file, row, isAlone } = props;
   const isVideo = getFileKind(file) === 'video';
   const hasImage = !isVideo || (file.thumbnail !== undefined && row.sequence !== undefined);
@@ -92,9 +96,11 @@ function Tile(props: ItemProps & { isAlone: boolean; onPress: () => void }) {
         />
       )}
       {(isVideo || uri === undefined) && (
-        <View style={[styles.badge, { backgroundColor: surface }]}>
-          <Icon name={isVideo ? 'play' : error ? 'download' : 'photo'} color="text" size={20} />
-          {isVideo && <Label size="small">{duration}</Label>}
+        <View style={styles.badge}>
+          <AlwaysDark value>
+            <Icon name={isVideo ? 'play' : error ? 'download' : 'photo'} color="text" size={20} />
+            {isVideo && <Label size="small">{duration}</Label>}
+          </AlwaysDark>
         </View>
       )}
     </Pressable>
@@ -132,7 +138,7 @@ function Document(props: ItemProps) {
         <Icon name={done === undefined ? 'file' : 'close'} color="accent" size={28} />
         <View style={{ flex: 1 }}>
           <Label numberOfLines={1} ellipsizeMode="middle">
-            {name}
+            {`${name} `}
           </Label>
           <Label size="small" color="muted">
             {size}
@@ -160,11 +166,19 @@ function Upload({ row }: { row: MessageRow }) {
 }
 
 const styles = StyleSheet.create({
-  files: { width: 248, maxWidth: '100%', gap: 4, marginBottom: 4 },
-  tiles: { flexDirection: 'row', flexWrap: 'wrap', gap: 4 },
-  tile: { borderRadius: 12, overflow: 'hidden', alignItems: 'center', justifyContent: 'center' },
+  files: { width: 248, minWidth: '100%', maxWidth: '100%', gap: 4, marginVertical: 4 },
+  // Photos reach almost to the bubble's edges.
+  tiles: { flexDirection: 'row', flexWrap: 'wrap', gap: 3, marginHorizontal: -8 },
+  tile: { borderRadius: 14, overflow: 'hidden', alignItems: 'center', justifyContent: 'center' },
   small: { flexGrow: 1, flexBasis: '40%', height: 122 },
-  badge: { flexDirection: 'row', alignItems: 'center', gap: 4, padding: 10, borderRadius: 22 },
+  badge: {
+    flexDirection: 'row',
+    alignItems: 'center',
+    gap: 4,
+    padding: 10,
+    borderRadius: 22,
+    backgroundColor: '#000000b3',
+  },
   line: { flexDirection: 'row', alignItems: 'center' },
   document: { gap: 10, padding: 10, borderRadius: 12 },
 });

@@ -3,13 +3,13 @@ import { getFileKind } from '@parley/sdk/internal';
 import { useConnection } from '@parley/sdk/react';
 import { useVideoPlayer, VideoView } from 'expo-video';
 import { useEffect, useState } from 'react';
-import { Image, Modal, StyleSheet, View } from 'react-native';
+import { Image, Modal, StatusBar, StyleSheet, View } from 'react-native';
 import { useSafeAreaInsets } from 'react-native-safe-area-context';
 import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { ErrorText } from '../ui/screen.tsx';
-import { useColors } from '../ui/theme.ts';
+import { AlwaysDark } from '../ui/theme.ts';
 import { getFileName } from './file-names.ts';
 import { Progress } from './progress.tsx';
 import { claimSound } from './sound.ts';
@@ -25,7 +25,6 @@ interface ViewerProps {
 
 export function Viewer({ files, first, onClose }: ViewerProps) {
   const { top, bottom } = useSafeAreaInsets();
-  const backgroundColor = useColors().canvas;
   const [position, setPosition] = useState(first);
   const ref = files[position];
   if (ref === undefined) return null;
@@ -34,20 +33,28 @@ export function Viewer({ files, first, onClose }: ViewerProps) {
   const onSwipe = (swipe: Swipe): void =>
     swipe === 'down' ? onClose() : move(swipe === 'next' ? 1 : -1);
   return (
-    <Modal aria-label={getFileName(ref.file)} animationType="fade" onRequestClose={onClose}>
-      <View
-        onAccessibilityEscape={onClose}
-        style={{ flex: 1, paddingTop: top, paddingBottom: bottom, backgroundColor }}
-      >
-        <Page key={position} {...ref} onClose={onClose} onSwipe={onSwipe} />
-        {files.length > 1 && (
-          <View style={styles.bar}>
-            <IconButton icon="back" label={strings.previousFile} onPress={() => move(-1)} />
-            <Label>{strings.photoPosition(position + 1, files.length)}</Label>
-            <IconButton icon="forward" label={strings.nextFile} onPress={() => move(1)} />
-          </View>
-        )}
-      </View>
+    <Modal
+      backdropColor="#000000"
+      aria-label={getFileName(ref.file)}
+      animationType="fade"
+      onRequestClose={onClose}
+    >
+      <StatusBar barStyle="light-content" />
+      <AlwaysDark value>
+        <View
+          onAccessibilityEscape={onClose}
+          style={{ flex: 1, paddingTop: top, paddingBottom: bottom, backgroundColor: '#000000' }}
+        >
+          <Page key={position} {...ref} onClose={onClose} onSwipe={onSwipe} />
+          {files.length > 1 && (
+            <View style={styles.bar}>
+              <IconButton icon="back" label={strings.previousFile} onPress={() => move(-1)} />
+              <Label>{strings.photoPosition(position + 1, files.length)}</Label>
+              <IconButton icon="forward" label={strings.nextFile} onPress={() => move(1)} />
+            </View>
+          )}
+        </View>
+      </AlwaysDark>
     </Modal>
   );
 }

@@ -19,13 +19,14 @@ interface VoicePlayerProps {
   readonly onLongPress?: () => void;
 }
 
-const BARS = 32;
+const BARS = 26;
 const SKIP_SECONDS = 5;
 const ADJUSTMENTS = [{ name: 'increment' }, { name: 'decrement' }];
 
 export function VoicePlayer({ file, load, onLongPress }: VoicePlayerProps) {
   const { done, error, start, cancel } = useDownload(load);
   const { status, play, stop, player } = usePlayer();
+  const { inset } = useColors();
   const [speed, setSpeed] = useState(1);
   const width = useRef(1);
   const seconds = (file.durationMs ?? 0) / 1000 || status?.duration || 0;
@@ -57,7 +58,7 @@ export function VoicePlayer({ file, load, onLongPress }: VoicePlayerProps) {
   return (
     <View style={{ width: 248, maxWidth: '100%' }}>
       <View style={styles.line}>
-        <IconButton icon={state} label={labels[state]} onPress={toggle} />
+        <IconButton icon={state} label={labels[state]} kind="primary" onPress={toggle} />
         <Pressable
           role="slider"
           aria-label={strings.playbackPosition}
@@ -69,18 +70,23 @@ export function VoicePlayer({ file, load, onLongPress }: VoicePlayerProps) {
           onLayout={({ nativeEvent }) => void (width.current = nativeEvent.layout.width)}
           onPress={({ nativeEvent }) => seek((seconds * nativeEvent.locationX) / width.current)}
           onLongPress={onLongPress}
-          style={{ flex: 1 }}
+          style={{ flex: 1, marginStart: 6 }}
         >
           <Waveform levels={sampleWaveform(file.waveform, BARS)} heard={now / (seconds || 1)} />
         </Pressable>
+        <Label size="small" color="muted" style={{ marginStart: 4 }}>
+          {time}
+        </Label>
         <Pressable
           role="button"
           aria-label={`${strings.playbackSpeed} ${speed}×`}
           onPress={cycleSpeed}
           style={styles.speed}
         >
-          <Label size="small">{time}</Label>
-          <Label size="small" color="muted">{`${speed}×`}</Label>
+          <Label
+            size="small"
+            style={[styles.pill, { backgroundColor: inset }]}
+          >{`${speed}×`}</Label>
         </Pressable>
       </View>
       {done !== undefined && <Progress label={strings.downloading} done={done} />}
@@ -98,7 +104,7 @@ export function Waveform({ levels, heard }: { levels: readonly number[]; heard: 
   return (
     <View style={styles.waveform}>
       {levels.map((level, index) => {
-        const backgroundColor = index < heard * levels.length ? accent : muted;
+        const backgroundColor = index < heard * levels.length ? accent : `${muted}99`;
         return (
           <View key={index} style={[styles.bar, { height: 3 + level * 25, backgroundColor }]} />
         );
@@ -150,5 +156,12 @@ const styles = StyleSheet.create({
     pointerEvents: 'none',
   },
   bar: { width: 2.5, borderRadius: 2 },
+  pill: {
+    paddingHorizontal: 7,
+    paddingVertical: 2,
+    borderRadius: 11,
+    overflow: 'hidden',
+    fontWeight: '600',
+  },
   speed: { minWidth: 44, minHeight: 44, alignItems: 'center', justifyContent: 'center' },
 });

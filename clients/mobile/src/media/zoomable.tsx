@@ -1,7 +1,8 @@
 /** Zooms and pans its content with two fingers, and reports swipes while it is not zoomed. */
 import { type ReactNode, useState } from 'react';
-import { Animated, type GestureResponderEvent, I18nManager, StyleSheet } from 'react-native';
+import { Animated, type GestureResponderEvent, StyleSheet } from 'react-native';
 import { useWindowDimensions, View } from 'react-native';
+import { isMirrored } from '../ui/direction.ts';
 
 export type Swipe = 'next' | 'previous' | 'down';
 
@@ -37,7 +38,7 @@ export function Zoomable(props: { onSwipe: (swipe: Swipe) => void; children: Rea
     state.last = readTouches([]);
     draw();
     if (!canSwipe || Math.max(Math.abs(x), y) < SWIPE_POINTS) return;
-    props.onSwipe(y > Math.abs(x) ? 'down' : x < 0 === I18nManager.isRTL ? 'previous' : 'next');
+    props.onSwipe(y > Math.abs(x) ? 'down' : x < 0 === isMirrored ? 'previous' : 'next');
   };
   const transform = [{ translateX: offset.x }, { translateY: offset.y }, { scale }];
   return (

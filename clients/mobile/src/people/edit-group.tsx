@@ -32,10 +32,10 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
   );
   return (
     <Section>
+      {isManager && renderField('name')}
       {canSetTopic && renderField('topic')}
       {isManager && (
         <>
-          {renderField('name')}
           {renderField('description')}
           {hasMedia && (
             <Row

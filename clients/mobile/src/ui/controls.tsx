@@ -10,6 +10,7 @@ import {
   type TextProps,
   View,
 } from 'react-native';
+import { TEXT_START } from './direction.ts';
 import { Icon, type IconName } from './icon.tsx';
 import { type Color, useColors } from './theme.ts';
 
@@ -32,7 +33,9 @@ export function Label({
   style,
   ...props
 }: TextProps & { size?: keyof typeof SIZES; color?: Color }) {
-  return <Text {...props} style={[SIZES[size], { color: useColors()[color] }, style]} />;
+  // Android would otherwise align each name by its own script.
+  const base = { color: useColors()[color], textAlign: TEXT_START } as const;
+  return <Text {...props} style={[SIZES[size], base, style]} />;
 }
 
 export function Button({
@@ -55,7 +58,7 @@ export function Button({
       {isBusy ? (
         <ActivityIndicator aria-hidden color={colors[color]} />
       ) : (
-        <Label size="title" color={color}>
+        <Label size="title" color={color} style={{ textAlign: 'center' }}>
           {label}
         </Label>
       )}
@@ -119,6 +122,7 @@ const styles = StyleSheet.create({
   button: {
     minHeight: 50,
     paddingHorizontal: 20,
+    paddingVertical: 8,
     borderRadius: 14,
     alignItems: 'center',
     justifyContent: 'center',

@@ -1,6 +1,6 @@
 import { Path, Svg } from 'react-native-svg';
 import { type Color, useColors } from './theme.ts';
-import { I18nManager } from 'react-native';
+import { isMirrored } from './direction.ts';
 
 const CIRCLE = 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18';
 const PATHS = {
@@ -51,7 +51,8 @@ const PATHS = {
   stop: 'M7 7h10v10H7z',
   trash: 'M4 7h16M9 7V4h6v3M6 7l1 14h10l1-14M10 11v6M14 11v6',
   video: 'M3 6h13v12H3zM16 10.5L21 7v10l-5-3.5',
-  settings: 'M4 7h16M4 17h16M15 4v6M9 14v6',
+  settings:
+    'M10.4 5.2L10.5 2.6L13.5 2.6L13.6 5.2L15.7 6.1L17.6 4.3L19.7 6.4L17.9 8.3L18.8 10.4L21.4 10.5L21.4 13.5L18.8 13.6L17.9 15.7L19.7 17.6L17.6 19.7L15.7 17.9L13.6 18.8L13.5 21.4L10.5 21.4L10.4 18.8L8.3 17.9L6.4 19.7L4.3 17.6L6.1 15.7L5.2 13.6L2.6 13.5L2.6 10.5L5.2 10.4L6.1 8.3L4.3 6.4L6.4 4.3L8.3 6.1zM12 9.3a2.7 2.7 0 1 0 0 5.4a2.7 2.7 0 1 0 0-5.4',
 };
 
 export type IconName = keyof typeof PATHS;
@@ -59,13 +60,14 @@ export type IconName = keyof typeof PATHS;
 const MIRRORED: ReadonlySet<IconName> = new Set(['back', 'forward', 'leave', 'reply']);
 
 export function Icon({ name, color, size = 24 }: { name: IconName; color: Color; size?: number }) {
-  const scaleX = I18nManager.isRTL && MIRRORED.has(name) ? -1 : 1;
+  const stroke = useColors()[color];
+  const scaleX = isMirrored && MIRRORED.has(name) ? -1 : 1;
   return (
     <Svg style={{ transform: [{ scaleX }] }} width={size} height={size} viewBox="0 0 24 24">
       <Path
         d={PATHS[name]}
-        fill="none"
-        stroke={useColors()[color]}
+        fill={name === 'play' || name === 'stop' ? stroke : 'none'}
+        stroke={stroke}
         strokeWidth={2}
         strokeLinecap="round"
         strokeLinejoin="round"

@@ -1,6 +1,6 @@
 /** The rows of lists, menus and settings. */
 import type { ReactNode } from 'react';
-import { Pressable, StyleSheet, Switch, View } from 'react-native';
+import { Platform, Pressable, StyleSheet, Switch, View } from 'react-native';
 import { Label } from './controls.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { useColors } from './theme.ts';
@@ -19,7 +19,7 @@ interface RowProps {
 }
 
 export function Row({ title, detail, icon, start, end, kind, isChecked, onPress }: RowProps) {
-  const { field } = useColors();
+  const { field, accent, muted } = useColors();
   const content = (
     <>
       {start ?? (icon && <Icon name={icon} color={kind ?? 'muted'} />)}
@@ -31,7 +31,16 @@ export function Row({ title, detail, icon, start, end, kind, isChecked, onPress 
           </Label>
         ) : null}
       </View>
-      {isChecked && <Icon name="check" color="accent" />}
+      {isChecked !== undefined && (
+        <View
+          style={[
+            styles.check,
+            isChecked ? { borderColor: accent, backgroundColor: accent } : { borderColor: muted },
+          ]}
+        >
+          {isChecked && <Icon name="check" color="onAccent" size={16} />}
+        </View>
+      )}
       {end}
     </>
   );
@@ -56,8 +65,16 @@ export function SwitchRow({
   value: boolean;
   onChange: (value: boolean) => void;
 }) {
-  const trackColor = { true: useColors().accent };
-  const end = <Switch aria-label={row.title} {...{ value, trackColor }} onValueChange={onChange} />;
+  const { accent, muted } = useColors();
+  const look = {
+    trackColor: { true: accent, false: `${muted}66` },
+    // On iOS, a custom color removes the thumb's shadow.
+    ...Platform.select<object>({
+      android: { thumbColor: '#fafafa' },
+      web: { activeThumbColor: '#fafafa' },
+    }),
+  };
+  const end = <Switch aria-label={row.title} value={value} onValueChange={onChange} {...look} />;
   return <Row {...row} end={end} />;
 }
 
@@ -86,6 +103,14 @@ const styles = StyleSheet.create({
     minHeight: 52,
     paddingHorizontal: 20,
     paddingVertical: 8,
+  },
+  check: {
+    width: 24,
+    height: 24,
+    borderRadius: 12,
+    borderWidth: 1.5,
+    alignItems: 'center',
+    justifyContent: 'center',
   },
   section: { paddingVertical: 6, borderTopWidth: StyleSheet.hairlineWidth },
   title: { paddingHorizontal: 20, paddingVertical: 8, fontWeight: '600' },

@@ -94,7 +94,9 @@ export function EmptyState({
 }) {
   return (
     <View style={styles.empty}>
-      <Label size="title">{title}</Label>
+      <Label role="heading" aria-level={1} size="title" style={{ textAlign: 'center' }}>
+        {title}
+      </Label>
       <Label color="muted" style={{ textAlign: 'center' }}>
         {text}
       </Label>

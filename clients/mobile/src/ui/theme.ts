@@ -1,5 +1,5 @@
 /** The colors of both themes, which match the web client's. */
-import { useSyncExternalStore } from 'react';
+import { createContext, useContext, useSyncExternalStore } from 'react';
 import { Appearance } from 'react-native';
 
 const LIGHT = {
@@ -59,6 +59,10 @@ function subscribe(listener: () => void): () => void {
   return () => void listeners.delete(listener);
 }
 
+/** Applies the dark theme to its children, as around photos and videos. */
+export const AlwaysDark = createContext(false);
+
 export function useIsDark(): boolean {
-  return useSyncExternalStore(subscribe, () => isDark);
+  const isForced = useContext(AlwaysDark);
+  return useSyncExternalStore(subscribe, () => isDark) || isForced;
 }

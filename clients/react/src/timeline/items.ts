@@ -4,6 +4,7 @@
  * after the previous one.
  */
 import type { MessageRow, Row, SendState, Store, TimelineState } from '@parley/sdk';
+import { startsUnread } from '@parley/sdk/internal';
 
 export type Item =
   | { readonly is: 'day'; readonly key: string; readonly timeMs: number }
@@ -109,15 +110,6 @@ function hasClock(row: Row): boolean {
 
 export function isPending(row: Row): boolean {
   return row.is === 'message' && row.sequence === undefined;
-}
-
-/** Whether the unread divider goes above this row. Service rows, imported messages and the user's own are never unread. */
-export function startsUnread(row: Row, newFrom: number, markedFrom?: number): boolean {
-  if (row.is === 'hole') return row.before > newFrom;
-  if (markedFrom !== undefined && row.sequence === markedFrom) return true;
-  if (row.is === 'service' || (row.is === 'message' && (row.mine || row.content?.origin)))
-    return false;
-  return row.sequence !== undefined && row.sequence >= newFrom;
 }
 
 /**

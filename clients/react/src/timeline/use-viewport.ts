@@ -4,6 +4,7 @@
  * the user reaches either edge.
  */
 import type { Row, Timeline, TimelineState } from '@parley/sdk';
+import { startsUnread } from '@parley/sdk/internal';
 import { useConnection } from '@parley/sdk/react';
 import {
   type RefObject,
@@ -14,7 +15,7 @@ import {
   useRef,
   useState,
 } from 'react';
-import { type MarkedState, startsUnread } from './items.ts';
+import type { MarkedState } from './items.ts';
 import { Scroller } from './scroller.ts';
 import {
   AT_END,

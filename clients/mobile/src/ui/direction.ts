@@ -1,0 +1,12 @@
+/** The layout's direction. A phone takes it from the system, and the web build takes it from the language. */
+import { I18nManager, Platform } from 'react-native';
+import { getDirection } from '../i18n/languages.ts';
+import { language } from '../i18n/strings.ts';
+
+const isWeb = Platform.OS === 'web';
+
+export const isMirrored = isWeb ? getDirection(language) === 'rtl' : I18nManager.isRTL;
+
+/** On a phone, a mirrored layout swaps the meanings of `left` and `right`. */
+export const TEXT_START = isWeb && isMirrored ? 'right' : 'left';
+export const TEXT_END = isWeb && isMirrored ? 'left' : 'right';
