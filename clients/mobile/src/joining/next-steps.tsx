@@ -2,7 +2,7 @@
 import type { Auth, WantedStep } from '@parley/sdk/auth';
 import { setStringAsync } from 'expo-clipboard';
 import { type ReactNode, useState } from 'react';
-import { Linking } from 'react-native';
+import { Linking, Platform } from 'react-native';
 import type { ServerInfo } from '../account/find-server.ts';
 import { language, strings } from '../i18n/strings.ts';
 import { Button, Field, Label } from '../ui/controls.tsx';
@@ -85,11 +85,20 @@ export function RecoveryCodes(props: { codes: readonly string[]; onDone: () => P
   );
 }
 
+const SECRET_STYLE = {
+  fontFamily: Platform.OS === 'ios' ? 'Menlo' : 'monospace',
+  fontSize: 20,
+  lineHeight: 28,
+  paddingHorizontal: 40,
+  textAlign: 'center',
+  writingDirection: 'ltr',
+} as const;
+
 function Secret({ text, label }: { text: string; label: string }) {
   const copy = (): void => void setStringAsync(text).then(() => showToast(strings.copied));
   return (
     <>
-      <Label selectable size="title" style={{ textAlign: 'center', writingDirection: 'ltr' }}>
+      <Label selectable style={SECRET_STYLE}>
         {text}
       </Label>
       <Button label={label} onPress={copy} />

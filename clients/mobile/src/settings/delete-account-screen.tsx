@@ -4,6 +4,7 @@ import { createAuth, signInWays } from '@parley/sdk/auth';
 import { useHasFeature } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { useCallback, useState } from 'react';
+import { View } from 'react-native';
 import { fetchServer } from '../account/find-server.ts';
 import { useAccountActions, useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
@@ -80,12 +81,14 @@ function DeleteForm({ proof }: { proof: Proof }) {
       <Label>{strings.deleteAccountWarning}</Label>
       <Label color="muted">{strings.exportFirst}</Label>
       {canErase && (
-        <SwitchRow
-          title={strings.deleteMyMessages}
-          detail={strings.deleteMyMessagesNote}
-          value={erases}
-          onChange={setErases}
-        />
+        <View style={{ marginHorizontal: -20 }}>
+          <SwitchRow
+            title={strings.deleteMyMessages}
+            detail={strings.deleteMyMessagesNote}
+            value={erases}
+            onChange={setErases}
+          />
+        </View>
       )}
       {proof === 'provider' && <Label color="muted">{strings.confirmWithProvider}</Label>}
       {proof === 'password' && (
