@@ -20,6 +20,7 @@ const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 /** Each of these modules is the only one that may import the listed packages. */
 const OWN_PACKAGES: ReadonlyMap<string, RegExp> = new Map([
   ['markup', /^linkify-it$/],
+  ['internal', /^react$/],
   ['react.ts', /^react$/],
   ['react-native', /^react$/],
   ['e2ee', /^(@hpke\/core|@noble\/hashes\/(hkdf|hmac)\.js|ts-mls\/.+\.js)$/],

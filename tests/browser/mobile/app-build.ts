@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -52,7 +53,7 @@ export async function runScenario(name: string, platform: 'android' | 'ios'): Pr
   const flags = `--json --outputFile=${report} --verbose=false --selectProjects ${platform}`;
   const text = await runInApp(`npm test -s -- testing/${name}.scenario.ts ${flags}`)
     .then(() => readFile(report, 'utf8'))
-    .finally(() => rm(report, { force: true }));
+    .finally(() => rmSync(report, { force: true }));
   const result = JSON.parse(text) as { numPassedTests: number; numTotalTests: number };
   assert.ok(result.numTotalTests > 0, `${name}.scenario.ts ran no tests`);
   assert.equal(result.numPassedTests, result.numTotalTests);

@@ -1,6 +1,6 @@
 // @requires chromium
 // @lock mobile-app
-// @covers clients/mobile clients/sdk/src/react-native clients/sdk/src/ui
+// @covers clients/mobile clients/sdk/src/react-native clients/sdk/src/internal
 /** R136: drives the mobile app's screens in Jest, against a real server and the web client. */
 import { before, describe, it } from 'mocha';
 import { installApp, runScenario } from './app-build.ts';

@@ -9,5 +9,5 @@ export function parseDraft(
   conversation: Conversation,
   previous?: Text,
 ): Text {
-  return parseWithEmoji(markup, client, conversation, previous, findLoadedEmoji);
+  return parseWithEmoji(markup, client, conversation, { previous, findEmoji: findLoadedEmoji });
 }

@@ -8,7 +8,8 @@ export function createWebFiles(media: MediaFiles): NativeFiles & DraftStorage {
   const read = async (uri: string, type: string): Promise<Blob> =>
     new Blob([await (await fetch(uri)).blob()], { type });
   return {
-    async attach({ uri, mimeType, thumbnail, removesLocation: _, ...details }) {
+    async attach({ uri, mimeType, thumbnail, ...details }) {
+      delete details.removesLocation;
       const blob = await read(uri, mimeType);
       if (thumbnail === undefined) return { ...details, blob };
       const { width, height } = thumbnail;

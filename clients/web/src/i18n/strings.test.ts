@@ -12,7 +12,7 @@ import { loadCatalog } from './load-catalog.ts';
 import en from './messages/en.json' with { type: 'json' };
 import { resolveLocale } from './strings.ts';
 
-const SOURCES = ['..', '../../../react/src'].map((path) =>
+const SOURCES = ['..', '../../../react/src', '../../../sdk/src/internal'].map((path) =>
   fileURLToPath(new URL(path, import.meta.url)),
 );
 

@@ -12,8 +12,7 @@ export function parseDraft(
   markup: string,
   client: Client,
   conversation: Conversation,
-  previous?: Text,
-  findEmoji?: EmojiResolver,
+  { previous, findEmoji }: { previous?: Text | undefined; findEmoji?: EmojiResolver } = {},
 ): Text {
   const { kind, encrypted, memberCount } = conversation.info.get();
   const isGroup = kind === 'group';
