@@ -215,4 +215,21 @@ describe('the warning in an empty DM', () => {
     await fixture.advance(6_000);
     assert.equal(info.get().plainBecause, undefined);
   });
+
+  it('disappears even if one check fails', async () => {
+    const fixture = new PlaintextFixture(['encryption']);
+    const { server, keys } = fixture;
+    const { info } = (await fixture.ana()).client.direct(BO);
+    info.subscribe(() => undefined);
+    info.get();
+    await fixture.advance(500);
+    server.onRequest = ({ call }) =>
+      call?.method === 'Keys.Get' ? { error: { reason: 'INTERNAL' } } : undefined;
+    await fixture.advance(6_000);
+    assert.equal(info.get().plainBecause, 'here');
+    server.onRequest = keys.handleRequest;
+    keys.ready.add(ANA).add(BO);
+    await fixture.advance(6_000);
+    assert.equal(info.get().plainBecause, undefined);
+  });
 });

@@ -108,8 +108,12 @@ export class PlaintextReasons {
     this.#cancel ??= client.host.after(BATCH_MS, () => {
       this.#cancel = undefined;
       const userIds = [...this.#pending].slice(0, IDS_MAX);
-      // If the request fails, it is retried on the next connection.
-      this.#fetchReadiness(userIds).catch(() => undefined);
+      // A failed request is retried on the next connection, or sooner if a warning may be out of date.
+      this.#fetchReadiness(userIds).catch(() => {
+        if (userIds.some((user) => this.#cache.get(user)?.isReady === false))
+          for (const id of this.#shownBy)
+            if (client.getLog(id)?.isOnServer !== true) this.#scheduleRecheck(id);
+      });
     });
   }
 
