@@ -151,6 +151,27 @@ describe('files in React Native', () => {
     assert.equal(bo.hasOnDisk(fill('a')), false);
   });
 
+  it("sends a draft's file although the message's record of it could not be written", async () => {
+    const drafts = ana.session.draftFiles ?? assert.fail();
+    const [bytes, path] = [randomBytes(900), join(ana.folder, 'picked')];
+    writeFileSync(path, bytes);
+    await drafts.add('chat', {
+      uri: pathToFileURL(path).href,
+      mimeType: 'audio/mp4',
+      name: 'a.m4a',
+    });
+    await goOffline(ana);
+    ana.unwritable = /^waiting\//;
+    getChat(ana, bo).send({}, { files: drafts.get().map(({ file }) => file) });
+    await drafts.remove(drafts.get());
+    assert.equal(ana.listFiles('Documents').length, 1);
+    proxy.clearFaults();
+    ana.reportNetwork();
+    const { file, place } = await findRow(getChat(bo, ana), 'a.m4a');
+    assert.deepEqual(await bo.download(file, place), bytes);
+    await waitFor(() => ana.listFiles('Documents').length === 0, 'the file to be deleted');
+  });
+
   it('counts the space that iOS can purge', async () => {
     const { file, place } = await send('a', Buffer.from('content'));
     bo.fileSystem.disk.freeBytes = MIB;

@@ -79,6 +79,8 @@ export class NodePhone {
   readonly nativeChunks: number[] = [];
   /** Reading these secure items fails. */
   unreadable: RegExp | undefined;
+  /** Inserting the SQLite rows with these keys fails. */
+  unwritable: RegExp | undefined;
   hasBackgroundTask = false;
   hasHttpDiskCache = true;
   /** The space that iOS frees on demand, and that Expo does not report. */
@@ -204,7 +206,11 @@ export class NodePhone {
           return {
             databasePath,
             execAsync: async (sql) => database.exec(sql),
-            getAllAsync: async (sql, values) => database.prepare(sql).all(...values),
+            getAllAsync: async (sql, values) => {
+              if (/^(insert|replace)/i.test(sql) && this.unwritable?.test(String(values[0])))
+                throw new Error('database or disk is full');
+              return database.prepare(sql).all(...values);
+            },
             closeAsync: async () => database.close(),
           };
         },

@@ -12,6 +12,8 @@ type BlobRecord = Pick<DiskBlob, 'path' | 'type' | 'size'>;
 export class DiskShelf implements FileShelf {
   readonly #items: ItemDatabase;
   readonly #folder: FileFolder;
+  /** The entries that could not be written, as on a full disk. Their uploads still read the files. */
+  readonly #unsaved = new Map<string, readonly StoredFile[]>();
   #queueTail: Promise<unknown> = Promise.resolve();
 
   constructor(items: ItemDatabase, folder: FileFolder) {
@@ -20,20 +22,29 @@ export class DiskShelf implements FileShelf {
   }
 
   async put(key: string, files: readonly StoredFile[]): Promise<void> {
-    if (files.length > 0) await this.enqueue(() => this.#put(key, files));
+    if (files.length === 0) return;
+    await this.enqueue(async () => {
+      this.#unsaved.set(key, files);
+      await this.#put(key, files);
+      this.#unsaved.delete(key);
+    });
   }
 
   get(key: string): Promise<readonly StoredFile[] | undefined> {
-    return this.enqueue(async () => (await this.#get(key)) ?? this.#migrate(key));
+    return this.enqueue(
+      async () => this.#unsaved.get(key) ?? (await this.#get(key)) ?? this.#migrate(key),
+    );
   }
 
   remove(key: string): Promise<void> {
     return this.enqueue(async () => {
+      const unsaved = listBlobPaths(this.#unsaved.get(key) ?? []);
+      if (this.#unsaved.delete(key)) await this.#deleteIfUnused(unsaved);
       await this.#items.remove(key);
       const text = await this.#items.read(`waiting/${key}`);
       if (text === undefined) return;
       await this.#items.delete(`waiting/${key}`);
-      await this.#deleteIfUnused(text);
+      await this.#deleteIfUnused(listPaths(text));
     });
   }
 
@@ -43,12 +54,13 @@ export class DiskShelf implements FileShelf {
     return this.enqueue(async () => {
       const text = await this.#items.read(`waiting/${key}`);
       await this.#put(key, files);
-      if (text !== undefined) await this.#deleteIfUnused(text);
+      if (text !== undefined) await this.#deleteIfUnused(listPaths(text));
     });
   }
 
   clear(): Promise<void> {
     return this.enqueue(async () => {
+      this.#unsaved.clear();
       this.#folder.keepOnly([]);
       await this.#items.deleteAll('waiting');
       await this.#items.clear();
@@ -102,14 +114,21 @@ export class DiskShelf implements FileShelf {
   }
 
   /** A file can belong to a draft and to several messages. */
-  async #deleteIfUnused(text: string): Promise<void> {
+  async #deleteIfUnused(paths: readonly string[]): Promise<void> {
     const used = new Set(await this.#listAllPaths());
-    for (const path of listPaths(text)) if (!used.has(path)) this.#folder.delete(path);
+    for (const path of paths) if (!used.has(path)) this.#folder.delete(path);
   }
 
   async #listAllPaths(): Promise<string[]> {
-    return (await this.#items.readAll('waiting')).flatMap(listPaths);
+    const saved = (await this.#items.readAll('waiting')).flatMap(listPaths);
+    return [...saved, ...listBlobPaths([...this.#unsaved.values()].flat())];
   }
+}
+
+function listBlobPaths(files: readonly OutgoingFile[]): string[] {
+  return files
+    .flatMap(({ blob, thumbnail }) => [blob, thumbnail?.blob])
+    .flatMap((blob) => (blob instanceof DiskBlob ? blob.path : []));
 }
 
 function listPaths(text: string): string[] {
