@@ -9,6 +9,7 @@ import { ServerInfoLoader } from './account/server-info.ts';
 import { AccountContext, SessionContext } from './account/session-context.ts';
 import { setCurrentServer, watchSystemLinks } from './joining/incoming-links.ts';
 import { Welcome } from './joining/welcome.tsx';
+import { eraseTemporaryFiles } from './media/originals.ts';
 import { Navigator } from './navigator.tsx';
 import { Button } from './ui/controls.tsx';
 import { describeError } from './ui/errors.ts';
@@ -56,6 +57,8 @@ function Content() {
   };
   const { session, auth } = state ?? {};
   useEffect(load, []);
+  const isSignedOut = state !== undefined && state.error === undefined && session === undefined;
+  useEffect(() => void (isSignedOut && eraseTemporaryFiles()), [isSignedOut]);
   useEffect(() => {
     setCurrentServer(session?.url);
     if (session === undefined) return undefined;

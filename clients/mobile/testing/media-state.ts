@@ -28,9 +28,21 @@ export const media = deviceState('media', () => ({
   /** Makes iOS pause the recorder. */
   isInCall: false,
   recordedMs: 2000,
+  /** Makes Android's recorder fail when it stops. */
+  encoderFails: false,
+  /** On iOS, other apps are silent while the app's audio session is active. */
+  isSessionActive: false,
+  /** The tags that prevent auto-lock. */
+  wakeLocks: new Set<string>(),
+  modalCount: 0,
   players: [] as Playback[],
   passedOn: [] as { how: 'preview' | 'share'; uri: string }[],
 }));
+
+/** iOS pickers report their result before they have closed. A modal that then closes below one freezes the app. */
+export function checkNoModal(os: string): void {
+  if (os === 'ios' && media().modalCount > 0) throw new Error('A modal presented the picker');
+}
 
 /** `folder` is relative to the app's container. Returns the URI. */
 export function writeTemporaryFile(folder: string, extension: string, bytes: Uint8Array): string {

@@ -1,6 +1,7 @@
 /** The parts of React Native that talk to the operating system. Its Jest preset only has empty functions for them. */
 import type * as ReactNative from 'react-native';
 import { getDevice, listen } from './device.ts';
+import { createModal } from './modal.ts';
 
 export function installSystem(reactNative: typeof ReactNative): void {
   const device = getDevice();
@@ -22,6 +23,7 @@ export function installSystem(reactNative: typeof ReactNative): void {
     BackHandler: {
       addEventListener: (_: 'hardwareBackPress', listener: () => void) => listen('back', listener),
     },
+    Modal: createModal(reactNative),
     Share: {
       async share(content: object) {
         device.shared.push(content);

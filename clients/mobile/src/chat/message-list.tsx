@@ -6,6 +6,7 @@ import { AndroidHaptics, impactAsync, performAndroidHapticsAsync } from 'expo-ha
 import { memo, useCallback, useEffect, useMemo, useState } from 'react';
 import { FlatList, Keyboard, Platform, View } from 'react-native';
 import { KeyChangeAdvice } from '../encryption/message-problems.tsx';
+import { MediaHost } from '../media/media-host.tsx';
 import { Button, IconButton } from '../ui/controls.tsx';
 import { EmptyState, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
@@ -82,7 +83,7 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
   useEffect(() => void (gap !== undefined && timeline.more('older')), [timeline, gap, role]);
   if (rows.length === 0) return <NoMessages state={state} jump={jump} />;
   return (
-    <>
+    <MediaHost conversationId={conversation.id} rows={rows}>
       <FlatList
         {...listProps}
         inverted
@@ -126,7 +127,7 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
           onClose={() => select(undefined)}
         />
       )}
-    </>
+    </MediaHost>
   );
 }
 

@@ -1,19 +1,20 @@
 /** The composer's menu of file sources, and the files that wait to be sent. */
-import { ATTACHMENTS_MAX, formatDuration, getFileKind, useAction } from '@parley/sdk/internal';
+import { ATTACHMENTS_MAX, formatDuration, getFileKind } from '@parley/sdk/internal';
 import type { DraftFile } from '@parley/sdk/react-native';
 import { useState } from 'react';
 import { ActivityIndicator, Image, ScrollView, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
-import { IconButton, Label } from '../ui/controls.tsx';
+import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { Row } from '../ui/rows.tsx';
-import { Sheet } from '../ui/sheet.tsx';
 import { useColors } from '../ui/theme.ts';
 import { getFileName } from './file-names.ts';
 import { formatSize, toFileProblem } from './file-problems.ts';
 import { capture, type PickedFile, pickDocuments, pickFromLibrary } from './pick-files.ts';
 import { ProblemText } from './problem-text.tsx';
 import type { StagedFiles } from './staged-files.ts';
+import { releaseOriginal, type Original } from './originals.ts';
+import { SourceMenu } from './source-menu.tsx';
+import { shareFile } from './use-file.ts';
 import { VoicePlayer } from './voice-player.tsx';
 
 export function AttachButton({ staged }: { staged: StagedFiles }) {
@@ -25,16 +26,16 @@ export function AttachButton({ staged }: { staged: StagedFiles }) {
   return (
     <>
       <IconButton icon="plus" label={strings.addFiles} onPress={open} />
-      {isOpen && <SourceMenu staged={staged} onClose={() => setOpen(false)} />}
+      {isOpen && <AttachMenu staged={staged} onClose={() => setOpen(false)} />}
     </>
   );
 }
 
-function SourceMenu({ staged, onClose }: { staged: StagedFiles; onClose: () => void }) {
-  const { run, error } = useAction((thrown) => toFileProblem(thrown, strings.pickerFailed));
-  // The menu stays open meanwhile, because iOS cannot present a picker from a modal that is closing.
+function AttachMenu({ staged, onClose }: { staged: StagedFiles; onClose: () => void }) {
   const pick = (open: () => Promise<PickedFile[]>) => () =>
-    run(() => staged.pick(open).then(onClose));
+    void staged
+      .pick(open)
+      .catch((error: unknown) => staged.setProblem(toFileProblem(error, strings.pickerFailed)));
   const library = pick(() =>
     pickFromLibrary({
       mediaTypes: ['images', 'videos'],
@@ -45,13 +46,16 @@ function SourceMenu({ staged, onClose }: { staged: StagedFiles; onClose: () => v
   );
   const camera = (mediaTypes: 'images' | 'videos') => pick(() => capture({ mediaTypes }));
   return (
-    <Sheet title={strings.addFiles} isMenu onClose={onClose}>
-      <Row icon="photo" title={strings.photosAndVideos} onPress={library} />
-      <Row icon="camera" title={strings.takePhoto} onPress={camera('images')} />
-      <Row icon="video" title={strings.recordVideo} onPress={camera('videos')} />
-      <Row icon="file" title={strings.file} onPress={pick(pickDocuments)} />
-      <ProblemText problem={error} />
-    </Sheet>
+    <SourceMenu
+      title={strings.addFiles}
+      sources={[
+        { icon: 'photo', title: strings.photosAndVideos, open: library },
+        { icon: 'camera', title: strings.takePhoto, open: camera('images') },
+        { icon: 'video', title: strings.recordVideo, open: camera('videos') },
+        { icon: 'file', title: strings.file, open: pick(pickDocuments) },
+      ]}
+      onClose={onClose}
+    />
   );
 }
 
@@ -70,6 +74,9 @@ export function StagedStrip({ staged }: { staged: StagedFiles }) {
           />
         </View>
       )}
+      {staged.rejected.map((original) => (
+        <RejectedOriginal key={original.file.uri} {...original} staged={staged} />
+      ))}
       {count > 0 && (
         <ScrollView
           horizontal
@@ -94,6 +101,25 @@ export function StagedStrip({ staged }: { staged: StagedFiles }) {
   );
 }
 
+function RejectedOriginal({ file, problem = '', staged }: Original & { staged: StagedFiles }) {
+  const share = (): void =>
+    void shareFile(file.uri, file).catch((error: unknown) =>
+      staged.setProblem(toFileProblem(error, strings.fileNotOpened)),
+    );
+  return (
+    <View>
+      <View style={styles.line}>
+        <ProblemText problem={{ text: problem }} />
+      </View>
+      <View style={[styles.line, { flexWrap: 'wrap', paddingHorizontal: 8 }]}>
+        <Button label={strings.tryAgain} onPress={() => void staged.add([file])} />
+        <Button label={strings.shareFile} onPress={share} />
+        <Button label={strings.discard} onPress={() => releaseOriginal(file.uri)} />
+      </View>
+    </View>
+  );
+}
+
 function StagedItem({ file, uri, thumbnailUri, onRemove }: DraftFile & { onRemove: () => void }) {
   const { field } = useColors();
   const { blob, durationMs, waveform } = file;
@@ -110,7 +136,7 @@ function StagedItem({ file, uri, thumbnailUri, onRemove }: DraftFile & { onRemov
     >
       {image !== undefined && <Image alt={name} source={{ uri: image }} style={styles.image} />}
       {waveform !== undefined && (
-        <VoicePlayer file={{ ...file, mimeType }} load={async () => uri} />
+        <VoicePlayer source={uri} file={{ ...file, mimeType }} load={async () => uri} />
       )}
       {image === undefined && waveform === undefined && (
         <View style={[styles.line, { gap: 8, paddingStart: 12 }]}>

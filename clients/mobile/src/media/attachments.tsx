@@ -2,7 +2,7 @@
 import type { Conversation, MessageRow } from '@parley/sdk';
 import { clampRatio, formatDuration, getFileKind } from '@parley/sdk/internal';
 import { useSendState } from '@parley/sdk/react';
-import { useState } from 'react';
+import { createContext, useContext } from 'react';
 import { Image, Pressable, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { IconButton, Label } from '../ui/controls.tsx';
@@ -13,7 +13,6 @@ import { getFileName } from './file-names.ts';
 import { formatSize } from './file-problems.ts';
 import { Progress } from './progress.tsx';
 import { type FileRef, openFile, useDownload, useImage, useLoad } from './use-file.ts';
-import { Viewer } from './viewer.tsx';
 import { VoicePlayer } from './voice-player.tsx';
 
 interface AttachmentsProps {
@@ -26,16 +25,32 @@ interface AttachmentsProps {
 
 type ItemProps = FileRef & Pick<AttachmentsProps, 'onLongPress'>;
 
+export interface Viewed {
+  /** The message's key. */
+  readonly key: string;
+  readonly position: number;
+}
+
+export const ViewContext = createContext<((viewed: Viewed) => void) | undefined>(undefined);
+
+export function listTiles(conversationId: string, row: MessageRow): FileRef[] {
+  return listFiles(conversationId, row).filter(isTile);
+}
+
+function isTile({ file }: FileRef): boolean {
+  return /picture|video/.test(getFileKind(file));
+}
+
 export function listFiles(conversationId: string, row: MessageRow): FileRef[] {
   const files = row.content?.attachments ?? [];
   return files.map((file, index) => ({ conversationId, row, index, file }));
 }
 
 export function Attachments({ conversation, row, isFirst, onLongPress }: AttachmentsProps) {
-  const [viewed, setViewed] = useState<number>();
+  const view = useContext(ViewContext);
   const refs = listFiles(conversation.id, row);
   if (refs.length === 0) return null;
-  const tiles = refs.filter(({ file }) => /picture|video/.test(getFileKind(file)));
+  const tiles = refs.filter(isTile);
   return (
     <View style={[styles.files, isFirst && tiles.length > 0 && { marginTop: -3 }]}>
       {tiles.length > 0 && (
@@ -45,7 +60,7 @@ export function Attachments({ conversation, row, isFirst, onLongPress }: Attachm
               key={ref.index}
               {...{ ...ref, onLongPress }}
               isAlone={tiles.length === 1}
-              onPress={() => setViewed(position)}
+              onPress={() => view?.({ key: row.key, position })}
             />
           ))}
         </View>
@@ -56,9 +71,6 @@ export function Attachments({ conversation, row, isFirst, onLongPress }: Attachm
           <OtherFile key={ref.index} {...{ ...ref, onLongPress }} />
         ))}
       {row.pending && <Upload row={row} />}
-      {viewed !== undefined && (
-        <Viewer files={tiles} first={viewed} onClose={() => setViewed(undefined)} />
-      )}
     </View>
   );
 }
@@ -115,7 +127,12 @@ function OtherFile(props: ItemProps) {
     <>
       {/* Only a recording has a waveform. */}
       {!file.waveform && <Document {...props} />}
-      <VoicePlayer file={file} load={load} onLongPress={props.onLongPress} />
+      <VoicePlayer
+        source={`${props.row.key}/${props.index}`}
+        file={file}
+        load={load}
+        onLongPress={props.onLongPress}
+      />
     </>
   );
 }

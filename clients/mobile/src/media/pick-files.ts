@@ -1,4 +1,5 @@
 /** Opens the system's camera and pickers. The pickers need no permission. */
+import type { LocalFile } from '@parley/sdk/react-native';
 import { requestRecordingPermissionsAsync } from 'expo-audio';
 import { getDocumentAsync } from 'expo-document-picker';
 import * as Picker from 'expo-image-picker';
@@ -7,7 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { PermissionError } from './file-problems.ts';
 
 export interface PickedFile {
-  readonly kind: 'photo' | 'video' | 'document';
+  readonly kind: 'photo' | 'video' | 'document' | 'voice';
   readonly uri: string;
   readonly name: string;
   readonly mimeType: string;
@@ -15,6 +16,9 @@ export interface PickedFile {
   readonly width?: number;
   readonly height?: number;
   readonly durationMs?: number;
+  readonly waveform?: NonNullable<LocalFile['waveform']>;
+  /** The camera and the recorder keep no other copy. */
+  readonly isOriginal?: boolean;
 }
 
 export async function pickFromLibrary(options: Picker.ImagePickerOptions): Promise<PickedFile[]> {
@@ -34,7 +38,7 @@ export async function capture(options: Picker.ImagePickerOptions): Promise<Picke
     throw new PermissionError(strings.cameraNeeded);
   // Without the permission, iOS records a silent video. Android's camera app has its own.
   if (options.mediaTypes === 'videos' && Platform.OS === 'ios') await requireMicrophone();
-  return toPickedFiles(await Picker.launchCameraAsync(options));
+  return toPickedFiles(await Picker.launchCameraAsync(options), true);
 }
 
 export async function requireMicrophone(): Promise<void> {
@@ -57,16 +61,17 @@ export async function pickDocuments(): Promise<PickedFile[]> {
 /** Returns what the user chose after Android had destroyed the app to free memory for the camera or picker. */
 export async function takePendingFiles(): Promise<PickedFile[]> {
   const result = await Picker.getPendingResultAsync();
-  return result !== null && 'assets' in result ? toPickedFiles(result) : [];
+  return result !== null && 'assets' in result ? toPickedFiles(result, true) : [];
 }
 
-function toPickedFiles({ assets }: Picker.ImagePickerResult): PickedFile[] {
+function toPickedFiles({ assets }: Picker.ImagePickerResult, isOriginal = false): PickedFile[] {
   return (assets ?? []).map(({ type, uri, fileName, mimeType, fileSize, ...asset }) => ({
     kind: type === 'video' ? 'video' : 'photo',
     uri,
     name: fileName ?? (type === 'video' ? 'video' : 'photo'),
     mimeType: mimeType ?? (type === 'video' ? 'video/mp4' : 'image/jpeg'),
     sizeBytes: fileSize ?? undefined,
+    isOriginal,
     width: Math.round(asset.width),
     height: Math.round(asset.height),
     ...(asset.duration && { durationMs: Math.round(asset.duration) }),

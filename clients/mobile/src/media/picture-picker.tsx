@@ -1,21 +1,23 @@
 /** Chooses, crops and uploads a profile or group picture. */
+import { ClientError } from '@parley/sdk';
 import { useAction } from '@parley/sdk/internal';
 import type { ImagePickerOptions } from 'expo-image-picker';
 import { type ReactNode, useState } from 'react';
 import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
-import { Row } from '../ui/rows.tsx';
-import { Sheet } from '../ui/sheet.tsx';
 import { toFileProblem } from './file-problems.ts';
 import { capture, pickFromLibrary } from './pick-files.ts';
 import { preparePicture } from './prepare-file.ts';
 import { ProblemText } from './problem-text.tsx';
+import { SourceMenu } from './source-menu.tsx';
 import { deleteTemporaryFile } from './temporary-files.ts';
 
 const OPTIONS: ImagePickerOptions = { mediaTypes: 'images', allowsEditing: true, aspect: [1, 1] };
+const READY_TRIES_MAX = 60;
+const READY_RETRY_MS = 1000;
 
 export function usePicturePicker(onUploaded: (mediaId: string) => Promise<unknown>): {
-  open(): void;
+  open: () => void;
   isBusy: boolean;
   element: ReactNode;
 } {
@@ -28,25 +30,41 @@ export function usePicturePicker(onUploaded: (mediaId: string) => Promise<unknow
     const [picked] = await pick(OPTIONS);
     if (picked === undefined || files === undefined || media === undefined) return;
     await preparePicture(picked.uri, async (file) => {
-      await onUploaded((await media.upload(await files.attach(file))).mediaId);
+      const { mediaId } = await media.upload(await files.attach(file));
+      await retryUntilReady(() => onUploaded(mediaId));
     }).finally(() => deleteTemporaryFile(picked.uri));
-    setOpen(false);
   };
-  const title = isBusy ? strings.savingPicture : strings.choosePicture;
-  const element = isOpen && (
-    <Sheet title={title} isMenu onClose={() => setOpen(false)}>
-      <Row
-        icon="photo"
-        title={strings.photoLibrary}
-        onPress={() => run(() => choose(pickFromLibrary))}
-      />
-      <Row icon="camera" title={strings.takePhoto} onPress={() => run(() => choose(capture))} />
+  const start = (pick: typeof capture) => () => run(() => choose(pick));
+  const element = (
+    <>
       <ProblemText problem={error} />
-    </Sheet>
+      {isOpen && (
+        <SourceMenu
+          title={strings.choosePicture}
+          sources={[
+            { icon: 'photo', title: strings.photoLibrary, open: start(pickFromLibrary) },
+            { icon: 'camera', title: strings.takePhoto, open: start(capture) },
+          ]}
+          onClose={() => setOpen(false)}
+        />
+      )}
+    </>
   );
   const open = (): void => {
     setError(undefined);
-    setOpen(true);
+    setOpen(!isBusy);
   };
   return { open, isBusy, element };
+}
+
+/** An upload can complete before a busy server has processed or scanned the file. */
+async function retryUntilReady(call: () => Promise<unknown>): Promise<unknown> {
+  for (let tries = 1; ; tries++)
+    try {
+      return await call();
+    } catch (error) {
+      const isEarly = error instanceof ClientError && error.reason === 'MEDIA_NOT_READY';
+      if (!isEarly || tries === READY_TRIES_MAX) throw error;
+      await new Promise<void>((resolve) => void setTimeout(resolve, READY_RETRY_MS));
+    }
 }

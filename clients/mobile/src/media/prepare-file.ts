@@ -19,11 +19,16 @@ const POSTER_WAIT_MS = 5_000;
 
 /** Calls `use` with the file to send, and then deletes the intermediate files. */
 export async function prepareFile(
-  { kind, sizeBytes: _, ...file }: PickedFile,
+  { kind, sizeBytes: _1, isOriginal: _2, ...file }: PickedFile,
   use: (file: LocalFile) => Promise<void>,
 ): Promise<void> {
   const encoder = new Encoder();
   try {
+    if (kind === 'voice') {
+      // Each reader labels a voice message in their own language.
+      const { name: _name, ...voice } = file;
+      return await use(voice);
+    }
     if (kind === 'video') {
       // A video that this device cannot decode is sent without a poster.
       const poster = await renderPoster(encoder, file).catch(() => undefined);

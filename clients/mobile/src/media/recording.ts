@@ -1,9 +1,11 @@
 /** Records one voice message as AAC, which browsers and both platforms play. */
 import { computeWaveform } from '@parley/sdk/internal';
-import type { LocalFile } from '@parley/sdk/react-native';
 import { AudioModule, type AudioRecorder, RecordingPresets } from 'expo-audio';
 import { Platform } from 'react-native';
-import { setAudioMode } from './sound.ts';
+import { getFileName } from './file-names.ts';
+import type { PickedFile } from './pick-files.ts';
+import { endRecordingMode, setAudioMode } from './sound.ts';
+import { deleteTemporaryFile } from './temporary-files.ts';
 
 const OPTIONS = {
   ...RecordingPresets.HIGH_QUALITY,
@@ -19,7 +21,7 @@ export class Recording {
   readonly levels: number[] = [];
   durationMs = 0;
   readonly #recorder: AudioRecorder;
-  #stopping: Promise<LocalFile> | undefined;
+  #stopping: Promise<PickedFile | undefined> | undefined;
 
   /** `useAudioRecorder` would discard the recording when the screen closes. */
   constructor() {
@@ -49,18 +51,25 @@ export class Recording {
     return isRecording && durationMillis < DURATION_MS_MAX;
   }
 
-  /** The caller deletes the file. */
-  stop(): Promise<LocalFile> {
+  /** The caller deletes the file. Resolves to undefined if the encoder failed. */
+  stop(): Promise<PickedFile | undefined> {
     this.sample();
     return (this.#stopping ??= this.#stop());
   }
 
-  async #stop(): Promise<LocalFile> {
+  async #stop(): Promise<PickedFile | undefined> {
     try {
-      await this.#recorder.stop();
-      const { durationMs, levels } = this;
+      // Android reports an unplayable file only by omitting `url` from this undeclared result.
+      const status = await (this.#recorder.stop() as Promise<unknown>);
       const uri = this.#recorder.uri ?? '';
-      return { uri, mimeType: 'audio/mp4', durationMs, waveform: computeWaveform(levels) };
+      if (Platform.OS === 'android' && !(status as { url?: string } | undefined)?.url) {
+        deleteTemporaryFile(uri);
+        return undefined;
+      }
+      const { durationMs, levels } = this;
+      const file = { uri, mimeType: 'audio/mp4', durationMs, waveform: computeWaveform(levels) };
+      const name = getFileName(file);
+      return { ...file, kind: 'voice', name, sizeBytes: undefined, isOriginal: true };
     } finally {
       await this.#release();
     }
@@ -68,6 +77,6 @@ export class Recording {
 
   async #release(): Promise<void> {
     this.#recorder.release();
-    await setAudioMode(false).catch(() => undefined);
+    await endRecordingMode().catch(() => undefined);
   }
 }

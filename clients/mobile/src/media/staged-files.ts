@@ -1,8 +1,8 @@
 /** The files that will be attached to the next message of a chat or thread. */
-import type { MessageRef, SendOptions } from '@parley/sdk';
+import { ClientError, type MessageRef, type SendOptions } from '@parley/sdk';
 import { ATTACHMENTS_MAX } from '@parley/sdk/internal';
 import { useStore } from '@parley/sdk/react';
-import type { DraftFile, LocalFile, NativeSession } from '@parley/sdk/react-native';
+import type { DraftFile, NativeSession } from '@parley/sdk/react-native';
 import { File, Paths } from 'expo-file-system';
 import { useEffect, useRef, useState } from 'react';
 import { Platform } from 'react-native';
@@ -10,19 +10,29 @@ import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import { showToast } from '../ui/toast.tsx';
 import { type FileProblem, toFileProblem } from './file-problems.ts';
+import {
+  holdOriginal,
+  listLeftovers,
+  type Original,
+  releaseOriginal,
+  useOriginals,
+} from './originals.ts';
 import { type PickedFile, takePendingFiles } from './pick-files.ts';
 import { prepareFile } from './prepare-file.ts';
-import { deleteTemporaryFile, listTemporaryFiles } from './temporary-files.ts';
+import { deleteTemporaryFile } from './temporary-files.ts';
 
 export interface StagedFiles {
   /** Includes the files that are being prepared. */
   readonly count: number;
   readonly files: readonly DraftFile[];
   readonly problem: FileProblem | undefined;
+  /** The captures and recordings that could not be staged. */
+  readonly rejected: readonly Original[];
   setProblem(problem: FileProblem | undefined): void;
   /** Resolves when the picker closes. The files appear once they are prepared. */
   pick(open: () => Promise<PickedFile[]>): Promise<void>;
-  add(file: LocalFile): Promise<void>;
+  /** Resolves to false if a file was rejected. */
+  add(files: PickedFile[]): Promise<boolean>;
   remove(file: DraftFile): void;
   /** Waits for the files that are being prepared, and sends nothing if one of them fails. */
   send(send: (files: NonNullable<SendOptions['files']>) => MessageRef): Promise<void>;
@@ -37,33 +47,38 @@ export function useStagedFiles(key: string): StagedFiles {
   const [problem, setProblem] = useState<FileProblem>();
   /** Resolves to false if a file was rejected. */
   const work = useRef<Promise<boolean>>(undefined);
+  const rejected = useOriginals().filter((each) => each.draftKey === key && each.problem);
   const count = files.length + preparing;
   const stage = async (picked: PickedFile[], before: Promise<boolean> | undefined) => {
     let isComplete = (await before) ?? true;
     for (const file of picked) {
       const rejection = await stageFile(session, key, file);
       setPreparing((left) => left - 1);
-      if (rejection !== undefined) setProblem(rejection);
+      if (rejection !== undefined && !file.isOriginal) setProblem(rejection);
       isComplete &&= rejection === undefined;
     }
     return isComplete;
+  };
+  const add = (picked: PickedFile[]): Promise<boolean> => {
+    for (const file of picked) if (file.isOriginal) holdOriginal({ draftKey: key, file });
+    setPreparing((left) => left + picked.length);
+    const staging = stage(picked, work.current).finally(() => {
+      if (work.current === staging) work.current = undefined;
+    });
+    return (work.current = staging);
   };
   return {
     count,
     files,
     problem,
+    rejected,
     setProblem,
     async pick(open) {
       setProblem(undefined);
       savePickerTarget(session, key);
-      const picked = await open().finally(() => savePickerTarget(session, undefined));
-      setPreparing((left) => left + picked.length);
-      const staging = stage(picked, work.current).finally(() => {
-        if (work.current === staging) work.current = undefined;
-      });
-      work.current = staging;
+      void add(await open().finally(() => savePickerTarget(session, undefined)));
     },
-    add: async (file) => draftFiles?.add(key, file),
+    add,
     remove: (file) => void draftFiles?.remove([file]).catch(() => undefined),
     async send(send) {
       if (work.current !== undefined && !(await work.current)) return;
@@ -81,39 +96,55 @@ export function useRecoveredFiles(): void {
   const session = useSession();
   useEffect(() => {
     const recover = async (): Promise<void> => {
-      const leftovers = listTemporaryFiles();
+      const leftovers = listLeftovers();
       const picked = await takePendingFiles();
       const [owner, key] = picked.length > 0 ? getTargetFile().textSync().split('\n') : [];
       savePickerTarget(session, undefined);
-      if (key !== undefined && owner === getOwner(session))
+      if (key !== undefined && owner === getOwner(session)) {
+        for (const file of picked) holdOriginal({ draftKey: key, file });
         for (const file of picked)
           showToast((await stageFile(session, key, file))?.text ?? strings.fileRecovered);
-      for (const uri of [...leftovers, ...picked.map((file) => file.uri)]) deleteTemporaryFile(uri);
+      } else for (const file of picked) deleteTemporaryFile(file.uri);
+      // Android's result is among the leftovers, and may be held by now.
+      for (const uri of listLeftovers()) if (leftovers.includes(uri)) deleteTemporaryFile(uri);
     };
     recover().catch(() => undefined);
   }, [session]);
 }
 
+/** Deletes the picked file, unless it is an original that was rejected. */
 async function stageFile(
+  session: NativeSession,
+  draftKey: string,
+  file: PickedFile,
+): Promise<FileProblem | undefined> {
+  let isSignedOut = false;
+  const rejection = await addToDraft(session, draftKey, file).catch((error: unknown) => {
+    isSignedOut = error instanceof ClientError && error.reason === 'CANCELED';
+    const { text } = toFileProblem(
+      error,
+      file.kind === 'photo' ? strings.badPhoto : strings.badFile,
+    );
+    return { text: strings.fileRejected(file.name, text) };
+  });
+  if (rejection === undefined || !file.isOriginal || isSignedOut) releaseOriginal(file.uri);
+  else holdOriginal({ draftKey, file, problem: rejection.text });
+  return rejection;
+}
+
+async function addToDraft(
   { files, draftFiles }: NativeSession,
   key: string,
   picked: PickedFile,
 ): Promise<FileProblem | undefined> {
   const { kind, name, mimeType, sizeBytes } = picked;
-  try {
-    const staged = draftFiles?.get().filter(({ draftKey }) => draftKey === key) ?? [];
-    if (staged.length >= ATTACHMENTS_MAX) return { text: strings.tooManyFiles(ATTACHMENTS_MAX) };
-    if (sizeBytes === 0) return { text: strings.fileRejected(name, strings.fileEmpty) };
-    // A photo's size and type are about to change.
-    if (kind !== 'photo') await files?.check(mimeType, sizeBytes ?? 0);
-    await prepareFile(picked, async (file) => draftFiles?.add(key, file));
-    return undefined;
-  } catch (error) {
-    const { text } = toFileProblem(error, kind === 'photo' ? strings.badPhoto : strings.badFile);
-    return { text: strings.fileRejected(name, text) };
-  } finally {
-    deleteTemporaryFile(picked.uri);
-  }
+  const staged = draftFiles?.get().filter(({ draftKey }) => draftKey === key) ?? [];
+  if (staged.length >= ATTACHMENTS_MAX) return { text: strings.tooManyFiles(ATTACHMENTS_MAX) };
+  if (sizeBytes === 0) return { text: strings.fileRejected(name, strings.fileEmpty) };
+  // A photo's size and type are about to change.
+  if (kind === 'video' || kind === 'document') await files?.check(mimeType, sizeBytes ?? 0);
+  await prepareFile(picked, async (file) => draftFiles?.add(key, file));
+  return undefined;
 }
 
 /** Android does not remember which chat opened the picker. */

@@ -16,7 +16,20 @@ export function deleteTemporaryFile(uri: string | null | undefined): void {
 
 export function listTemporaryFiles(): string[] {
   if (Platform.OS === 'web') return [];
-  return FOLDERS.map((name) => new Directory(Paths.cache.uri, name))
-    .flatMap((folder) => (folder.exists ? folder.list() : []))
-    .map(({ uri }) => uri);
+  try {
+    return [...FOLDERS.map((name) => new Directory(Paths.cache.uri, name)), ...listInboxes()]
+      .flatMap((folder) => (folder.exists ? folder.list() : []))
+      .map(({ uri }) => uri);
+  } catch {
+    // The system can empty these folders at any time. The next start lists them again.
+    return [];
+  }
+}
+
+function listInboxes(): Directory[] {
+  if (Platform.OS !== 'ios') return [];
+  const folder = new Directory(Paths.document.uri.replace(/Documents\/?$/, 'tmp'));
+  return (folder.exists ? folder.list() : [])
+    .filter((entry) => entry instanceof Directory)
+    .filter(({ name }) => name.endsWith('-Inbox'));
 }

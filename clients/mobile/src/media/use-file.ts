@@ -24,8 +24,8 @@ export interface Download {
   /** From 0 to 1, while the download is in progress. */
   readonly done: number | undefined;
   readonly error: string | undefined;
-  start(use: (uri: string) => unknown): void;
-  cancel(): void;
+  readonly start: (use: (uri: string) => unknown) => void;
+  readonly cancel: () => void;
 }
 
 export function useLoad(ref: FileRef, method: 'open' | 'thumbnail' = 'open'): Load {

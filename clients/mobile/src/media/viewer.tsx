@@ -9,6 +9,7 @@ import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { ErrorText } from '../ui/screen.tsx';
+import { ORIENTATIONS } from '../ui/sheet.tsx';
 import { AlwaysDark } from '../ui/theme.ts';
 import { getFileName } from './file-names.ts';
 import { Progress } from './progress.tsx';
@@ -24,7 +25,7 @@ interface ViewerProps {
 }
 
 export function Viewer({ files, first, onClose }: ViewerProps) {
-  const { top, bottom } = useSafeAreaInsets();
+  const { top, bottom, left, right } = useSafeAreaInsets();
   const [position, setPosition] = useState(first);
   const ref = files[position];
   if (ref === undefined) return null;
@@ -37,13 +38,20 @@ export function Viewer({ files, first, onClose }: ViewerProps) {
       backdropColor="#000000"
       aria-label={getFileName(ref.file)}
       animationType="fade"
+      supportedOrientations={ORIENTATIONS}
       onRequestClose={onClose}
     >
       <StatusBar barStyle="light-content" />
       <AlwaysDark value>
         <View
           onAccessibilityEscape={onClose}
-          style={{ flex: 1, paddingTop: top, paddingBottom: bottom, backgroundColor: '#000000' }}
+          style={{
+            flex: 1,
+            paddingTop: top,
+            paddingBottom: bottom,
+            paddingHorizontal: Math.max(left, right),
+            backgroundColor: '#000000',
+          }}
         >
           <Page key={position} {...ref} onClose={onClose} onSwipe={onSwipe} />
           {files.length > 1 && (

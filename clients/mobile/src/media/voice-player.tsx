@@ -1,19 +1,20 @@
-/** Plays a voice message or other audio file. A native player exists only while this one has the sound. */
+/** Plays a voice message or other audio file. */
 import type { Attachment } from '@parley/sdk';
 import { formatDuration, sampleWaveform } from '@parley/sdk/internal';
 import { useIsFocused } from '@react-navigation/native';
-import { type AudioPlayer, type AudioStatus, createAudioPlayer } from 'expo-audio';
-import { useEffect, useRef, useState } from 'react';
+import { useContext, useEffect, useRef } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { ErrorText } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
+import { PlaybackContext, usePlayback } from './playback.ts';
 import { Progress } from './progress.tsx';
-import { claimSound, setAudioMode } from './sound.ts';
 import { type Load, shareFile, useDownload } from './use-file.ts';
 
 interface VoicePlayerProps {
+  /** Identifies the file among those of its list. */
+  readonly source: string;
   readonly file: Pick<Attachment, 'mimeType' | 'durationMs' | 'waveform'>;
   readonly load: Load;
   readonly onLongPress?: () => void;
@@ -23,35 +24,26 @@ const BARS = 26;
 const SKIP_SECONDS = 5;
 const ADJUSTMENTS = [{ name: 'increment' }, { name: 'decrement' }];
 
-export function VoicePlayer({ file, load, onLongPress }: VoicePlayerProps) {
+export function VoicePlayer({ source, file, load, onLongPress }: VoicePlayerProps) {
   const { done, error, start, cancel } = useDownload(load);
-  const { status, play, stop, player } = usePlayer();
+  const own = usePlayback();
+  const playback = useContext(PlaybackContext) ?? own;
+  const { speed, play, cycleSpeed } = playback;
+  const { status, player } = playback.source === source ? playback : {};
   const { inset } = useColors();
-  const [speed, setSpeed] = useState(1);
   const width = useRef(1);
   const seconds = (file.durationMs ?? 0) / 1000 || status?.duration || 0;
   const now = status?.currentTime ?? 0;
   const toggle = (): void => {
     if (done !== undefined) cancel();
-    else if (status?.playing) player.current?.pause();
-    else if (player.current) player.current.play();
-    else start((uri) => play(uri, speed));
+    else if (status?.playing) player?.current?.pause();
+    else if (player?.current) player.current.play();
+    else start((uri) => play(source, uri));
   };
   const seek = (to: number): void =>
-    void player.current?.seekTo(Math.max(0, to)).catch(() => undefined);
-  const cycleSpeed = (): void => {
-    const next = speed === 2 ? 1 : speed + 0.5;
-    setSpeed(next);
-    player.current?.setPlaybackRate(next);
-  };
+    void player?.current?.seekTo(Math.max(0, to)).catch(() => undefined);
   const isFocused = useIsFocused();
-  useEffect(
-    () => () => {
-      cancel();
-      stop();
-    },
-    [isFocused],
-  );
+  useEffect(() => cancel, [isFocused]);
   const state = done !== undefined ? 'close' : status?.playing ? 'pause' : 'play';
   const labels = { close: strings.cancelDownload, pause: strings.pause, play: strings.playVoice };
   const time = formatDuration((now || seconds) * 1000);
@@ -111,38 +103,6 @@ export function Waveform({ levels, heard }: { levels: readonly number[]; heard: 
       })}
     </View>
   );
-}
-
-function usePlayer() {
-  const [status, setStatus] = useState<AudioStatus>();
-  const player = useRef<AudioPlayer>(undefined);
-  const cleanUp = useRef<() => void>(undefined);
-  const stop = (): void => {
-    cleanUp.current?.();
-    cleanUp.current = player.current = undefined;
-    setStatus(undefined);
-  };
-  const play = async (uri: string, speed: number): Promise<void> => {
-    const release = claimSound(stop);
-    cleanUp.current = release;
-    await setAudioMode(false);
-    if (cleanUp.current !== release) return;
-    const created = (player.current = createAudioPlayer(uri, { updateInterval: 200 }));
-    const subscription = created.addListener('playbackStatusUpdate', (next) => {
-      if (next.didJustFinish || next.error) stop();
-      if (!next.didJustFinish) setStatus(next);
-    });
-    cleanUp.current = () => {
-      release();
-      subscription.remove();
-      created.pause();
-      created.remove();
-      created.release();
-    };
-    created.setPlaybackRate(speed);
-    created.play();
-  };
-  return { status, play, stop, player };
 }
 
 const styles = StyleSheet.create({

@@ -8,7 +8,7 @@ import { IconButton, Label } from '../ui/controls.tsx';
 import { toFileProblem } from './file-problems.ts';
 import { requireMicrophone } from './pick-files.ts';
 import { Recording } from './recording.ts';
-import { claimSound } from './sound.ts';
+import { claimSound, useScreenOn } from './sound.ts';
 import type { StagedFiles } from './staged-files.ts';
 import { deleteTemporaryFile } from './temporary-files.ts';
 import { Waveform } from './voice-player.tsx';
@@ -20,9 +20,9 @@ export interface Recorder {
   readonly recording: Recording | undefined;
   /** The recording is staged, and the composer can send it. */
   readonly isReady: boolean;
-  start(): void;
-  finish(outcome: Outcome): void;
-  close(): void;
+  readonly start: () => void;
+  readonly finish: (outcome: Outcome) => void;
+  readonly close: () => void;
 }
 
 const SAMPLE_MS = 100;
@@ -35,6 +35,7 @@ export function useRecorder(staged: StagedFiles): Recorder {
   const [isReady, setReady] = useState(false);
   const [live] = useState(() => ({ isShown: true, isBusy: false, isClosed: false }));
   const isFocused = useIsFocused();
+  useScreenOn(recording !== undefined);
   const report = (error: unknown): void =>
     staged.setProblem(toFileProblem(error, strings.recordingFailed));
   const run = (work: () => Promise<void>): void => {
@@ -53,12 +54,12 @@ export function useRecorder(staged: StagedFiles): Recorder {
       return staged.setProblem({ text: strings.tooManyFiles(ATTACHMENTS_MAX) });
     staged.setProblem(undefined);
     await requireMicrophone();
-    claimSound(() => undefined);
+    claimSound(() => undefined, 'recorder');
     const next = new Recording();
     await next.start();
     live.isClosed = false;
     if (live.isShown) setRecording(next);
-    else deleteTemporaryFile((await next.stop()).uri);
+    else deleteTemporaryFile((await next.stop())?.uri);
   };
   const finish = async (outcome: Outcome): Promise<void> => {
     if (recording === undefined || live.isClosed) return;
@@ -66,13 +67,15 @@ export function useRecorder(staged: StagedFiles): Recorder {
       close();
       throw error;
     });
-    const isKept = outcome !== 'discard' && recording.durationMs >= DURATION_MS_MIN;
-    // If this fails, as on a full disk, the bar stays so that the user can try again.
-    if (isKept) await staged.add(file);
-    else if (outcome !== 'discard') staged.setProblem({ text: strings.recordingTooShort });
     live.isClosed = true;
-    deleteTemporaryFile(file.uri);
-    if (isKept && outcome === 'send') setReady(true);
+    const isLongEnough = recording.durationMs >= DURATION_MS_MIN;
+    const isKept = outcome !== 'discard' && isLongEnough && file !== undefined;
+    if (!isKept) deleteTemporaryFile(file?.uri);
+    if (!isKept && outcome !== 'discard')
+      staged.setProblem({
+        text: isLongEnough ? strings.recordingFailed : strings.recordingTooShort,
+      });
+    if (isKept && (await staged.add([file])) && outcome === 'send') setReady(true);
     else close();
   };
   useEffect(() => {
@@ -82,7 +85,7 @@ export function useRecorder(staged: StagedFiles): Recorder {
   useEffect(() => {
     if (recording === undefined) return undefined;
     const keep = (): void => run(() => finish('keep'));
-    const release = claimSound(keep);
+    const release = claimSound(keep, 'recorder');
     const subscription = AppState.addEventListener('change', (state) => {
       if (state === 'background') keep();
     });

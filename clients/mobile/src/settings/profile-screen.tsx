@@ -49,7 +49,11 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
         <View style={{ alignItems: 'center' }}>
           <Avatar id={me.userId} name={getName(me)} picture={me.pictureMediaId} size={104} />
           {hasMedia && (
-            <Button label={strings.changePhoto} isBusy={picker.isBusy} onPress={picker.open} />
+            <Button
+              label={strings.changePhoto}
+              isBusy={picker.isBusy}
+              onPress={() => picker.open()}
+            />
           )}
           {me.pictureMediaId ? (
             <Button
@@ -58,6 +62,7 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
             />
           ) : null}
         </View>
+        {picker.element}
         {field('displayName', strings.yourName, { autoComplete: 'name', autoCapitalize: 'words' })}
         {field('statusText', strings.profileStatus, prose)}
         {field('title', strings.profileTitle, { ...prose, placeholder: strings.profileTitleHint })}
@@ -66,7 +71,6 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
         <ErrorText text={error} />
         <Button label={strings.save} kind="primary" isBusy={isBusy} onPress={() => run(save)} />
       </Form>
-      {picker.element}
     </Screen>
   );
 }

@@ -1,6 +1,6 @@
 /** Menus and confirmations that rise from the bottom of the screen. */
-import type { ReactNode } from 'react';
-import { KeyboardAvoidingView, Modal, ScrollView, StyleSheet, View } from 'react-native';
+import { type ReactNode, useEffect } from 'react';
+import { KeyboardAvoidingView, Modal, Platform, ScrollView, StyleSheet, View } from 'react-native';
 import { useSafeAreaInsets } from 'react-native-safe-area-context';
 import { strings } from '../i18n/strings.ts';
 import { Button, Label } from './controls.tsx';
@@ -13,13 +13,30 @@ interface SheetProps {
   /** The children are rows, which reach the sheet's edges. */
   readonly isMenu?: boolean;
   readonly onClose: () => void;
+  /** Setting this hides the sheet. It is called once the system has removed the sheet. */
+  readonly onHidden?: (() => void) | undefined;
   readonly children: ReactNode;
 }
 
-export function Sheet({ title, isMenu = false, onClose, children }: SheetProps) {
+/** An iPhone's modals are portrait only by default. */
+export const ORIENTATIONS = ['portrait', 'portrait-upside-down', 'landscape'] as const;
+
+export function Sheet({ title, isMenu = false, onClose, onHidden, children }: SheetProps) {
+  const isVisible = onHidden === undefined;
+  // Android does not report the dismissal.
+  const isIos = Platform.OS === 'ios';
+  useEffect(() => void (isIos || onHidden?.()), [isVisible]);
   const { top, bottom } = useSafeAreaInsets();
   return (
-    <Modal aria-label={title} transparent animationType="fade" onRequestClose={onClose}>
+    <Modal
+      aria-label={title}
+      transparent
+      animationType="fade"
+      visible={isVisible}
+      supportedOrientations={ORIENTATIONS}
+      onRequestClose={onClose}
+      onDismiss={isIos ? onHidden : undefined}
+    >
       <KeyboardAvoidingView behavior="padding" style={styles.backdrop}>
         <View
           style={{ flex: 1, minHeight: top + 24 }}

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { jest } from '@jest/globals';
+import type * as Sdk from '@parley/sdk';
 import type { Page } from 'playwright-core';
 import { EXIF_POSITION, ISO_POSITION } from '../../../../core/testing/geotagged.ts';
 import type { Person } from '../../../../tests/browser/mobile/day-server.ts';
@@ -12,7 +14,7 @@ import { day, step } from '../day.ts';
 import { getDevice } from '../device.ts';
 import { type Choice, media, writeTemporaryFile } from '../media-state.ts';
 import { permission } from '../permissions.ts';
-import { getRunningApp } from '../phone.ts';
+import { getRunningApp, loadModule } from '../phone.ts';
 import { back, findAll, gone, longPress, see, tap, type, until } from '../screen.ts';
 
 const FRIEND = 'Felix Brandt';
@@ -44,6 +46,7 @@ async function choose(source: string, ...choices: Choice[]): Promise<void> {
   media().choices = choices;
   await tap('Add files');
   await tap({ role: 'button', name: source });
+  await until(() => media().choices.length === 0, 'the picker to open');
 }
 
 async function openChat(): Promise<void> {
@@ -54,6 +57,7 @@ async function openChat(): Promise<void> {
 async function record(): Promise<void> {
   await tap('Record a voice message');
   await see('Recording 0:02');
+  await until(() => media().wakeLocks.size === 1);
 }
 
 async function sendFromBrowser(...files: Choice[]): Promise<void> {
@@ -102,13 +106,13 @@ step('sends photos and a video without their location', async () => {
   await page.getByText('From the coast').first().waitFor();
   const path = `/v1/conversations/direct:${day.user.userId}/messages`;
   type Listed = {
-    messages: { content: { message: { attachments?: Record<string, unknown>[] } } }[];
+    messages: { content: { message: { attachments?: Record<string, number | undefined>[] } } }[];
   };
   const { messages } = await friend.call<Listed>(`GET ${path}`);
   const files = messages.flatMap(({ content }) => content.message?.attachments ?? []);
   assert.equal(
     files
-      .map((file) => ['width', 'height', 'durationMs'].map((key) => file[key] ?? 0).join())
+      .map((file) => ['width', 'height', 'durationMs'].map((key) => Number(file[key] ?? 0)).join())
       .join(' '),
     '1536,2048,0 160,90,2000 300,400,0',
   );
@@ -156,6 +160,8 @@ step('sends a voice message that the browser plays, and plays one sound at a tim
   await record();
   await tap('Send');
   await page.locator('.row .sound-toggle').click();
+  assert.equal(media().wakeLocks.size, 0);
+  if (getRunningApp().os === 'ios') assert.ok(!media().isSessionActive);
   await page.waitForFunction(() => Number(document.querySelector('audio')?.currentTime) > 0);
   await sendFromBrowser({ name: 'bell.m4a', mimeType: 'audio/mp4', buffer: fixtures.VOICE });
   await see(/^bell\.m4a, /);
@@ -164,6 +170,13 @@ step('sends a voice message that the browser plays, and plays one sound at a tim
   const [first] = listPlaying();
   await tap('Play audio');
   await until(() => listPlaying().length === 1 && listPlaying()[0] !== first);
+  await until(() => media().wakeLocks.size === 1);
+  day.phone.setAppState('background');
+  day.phone.setAppState('active');
+  assert.equal(listPlaying().length, 0);
+  await gone('Pause');
+  await tap('Play audio');
+  await see('Pause');
   await back();
   await until(() => listPlaying().length === 0);
 });
@@ -183,7 +196,7 @@ step('plays WebM audio on Android, and offers to share it on iOS', async () => {
 step('keeps interrupted recordings and chosen files across a restart', async () => {
   const countRecordings = (count: number) =>
     until(() => findAll('Remove Voice message').length === count);
-  const interruptions = [
+  const interruptions: (() => unknown)[] = [
     () => void (media().isInCall = true),
     () => day.phone.setAppState('background'),
     () =>
@@ -263,7 +276,6 @@ step('says what to do about a denied permission, an unusable file and a full dis
   await see(/Allow camera access/);
   await tap('Open system settings');
   assert.equal(day.phone.openedUrls.at(-1), 'app-settings:');
-  await back();
   await tap('Record a voice message');
   await see(/Allow microphone access/);
   for (const name of ['camera', 'microphone'] as const)
@@ -279,13 +291,74 @@ step('says what to do about a denied permission, an unusable file and a full dis
   await tap('Stop recording');
   await see(/storage is full/);
   day.phone.setFreeBytes();
-  await tap('Stop recording');
+  await back();
+  await see('Chats');
+  await openChat();
+  await tap('Try again');
   await tap('Remove Voice message');
+  if (getRunningApp().os === 'android') {
+    await record();
+    media().encoderFails = true;
+    await tap('Send');
+    await see(/^Could not record/);
+    media().encoderFails = false;
+  }
   await waitForCleanUp();
   await back();
 });
 
-step('sets a profile picture', async () => {
+step('keeps a capture that does not fit on the disk, until it is staged or discarded', async () => {
+  await openChat();
+  day.phone.setFreeBytes(1_000_000);
+  await choose('Record a video', VIDEO);
+  await see(/storage is full/);
+  await choose('Take a photo', await createPhoto('tern.jpg'));
+  await until(() => findAll('Try again').length === 2);
+  await tap('Share or save');
+  assert.ok((await takePassedOn()).bytes.equals(VIDEO.buffer));
+  day.phone.setFreeBytes();
+  await back();
+  await see('Chats');
+  await day.phone.restart();
+  await openChat();
+  await tap('Try again');
+  await tap(/^Remove (harbor\.mov|video)$/);
+  await tap('Discard');
+  await gone('Try again');
+  await waitForCleanUp();
+  await back();
+});
+
+step('keeps the viewer open and the audio playing while their rows scroll away', async () => {
+  const sender = await day.server.connect(friend);
+  const flood = async (last: string): Promise<void> => {
+    const chat = sender.direct(day.user.userId);
+    for (let i = 0; i < 60; i++) chat.send({ text: { body: i === 59 ? last : `Wave ${i}` } });
+    const { root } = getRunningApp();
+    await until(() => root.queryAll(({ children }) => children.includes(last)).length, last);
+  };
+  await openChat();
+  await tap('Play audio');
+  await see('Pause');
+  await tap('View photo');
+  await see('Share or save');
+  await flood('Last wave');
+  const isPause = ({ props }: { props: Record<string, unknown> }) =>
+    props['accessibilityLabel'] === 'Pause';
+  await until(() => getRunningApp().root.queryAll(isPause).length === 0, 'the row to unmount');
+  assert.equal(listPlaying().length, 1);
+  await see('Share or save');
+  await back();
+  await back();
+  await until(() => listPlaying().length === 0);
+});
+
+step('sets a profile picture, although the server is still processing it at first', async () => {
+  const { ClientError } = loadModule<typeof Sdk>('@parley/sdk');
+  const { client } = (await day.phone.account.load()).session ?? assert.fail();
+  jest
+    .spyOn(client.me, 'update')
+    .mockRejectedValueOnce(new ClientError('MEDIA_NOT_READY', 'picture not found'));
   await tap('Settings');
   await tap(new RegExp(day.user.username));
   media().choices = [await createPhoto('me.jpg')];
@@ -329,15 +402,20 @@ step('exchanges files in an encrypted chat, within the server’s limits', async
   const video = await downloadInBrowser('cove.mov');
   assert.ok(video.length === VIDEO.buffer.length && !video.includes(ISO_POSITION));
 
+  await choose('Record a video', { ...VIDEO, buffer: Buffer.alloc(50_001) });
+  await see('Try again');
   await choose('File', ...Array.from({ length: 11 }, (_, i) => createDocument(`page${i}.pdf`)));
   await see(/up to 10 files/);
   await see('Remove page9.pdf');
   const listStored = () => readdirSync(join(phone.folder, 'Documents/parley'), { recursive: true });
   assert.ok(listStored().some((path) => path.includes('page9.pdf')));
+  if (getRunningApp().os === 'ios')
+    writeTemporaryFile('tmp/org.example.parley-Inbox', '.pdf', Buffer.from('left by a crash'));
   await back();
   await tap('Settings');
   await tap('Sign out');
   await tap('Sign out and erase');
+  await waitForCleanUp();
   await until(
     () => !listStored().some((path) => path.includes('page')) && !phone.hasOnDisk('page9.pdf"'),
   );

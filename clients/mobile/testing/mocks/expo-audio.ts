@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { Platform } from 'react-native';
 import { VOICE } from '../../../../tests/browser/mobile/phone-media.ts';
+import { listen } from '../device.ts';
 import { canPlay, media, SharedObject, writeTemporaryFile } from '../media-state.ts';
 import { permission, requestPermission } from '../permissions.ts';
 
@@ -16,11 +17,17 @@ export const RecordingPresets = {
 };
 
 let allowsRecording = false;
+let isEnabled = true;
 
 export const requestRecordingPermissionsAsync = () => requestPermission('microphone');
 
 export async function setAudioModeAsync(mode: { allowsRecording?: boolean }): Promise<void> {
   allowsRecording = mode.allowsRecording ?? false;
+}
+
+export async function setIsAudioActiveAsync(isActive: boolean): Promise<void> {
+  isEnabled = media().isSessionActive = isActive;
+  if (!isActive) for (const player of media().players) player.playing = false;
 }
 
 class AudioRecorder extends SharedObject {
@@ -29,6 +36,7 @@ class AudioRecorder extends SharedObject {
 
   async prepareToRecordAsync({ extension }: { extension: string }): Promise<void> {
     if (permission('microphone').status !== 'granted') throw new Error('No recording permission');
+    media().isSessionActive = true;
     const folder = Platform.OS === 'ios' ? 'Caches/ExpoAudio' : 'Caches/Audio';
     this.uri = writeTemporaryFile(folder, extension, new Uint8Array());
   }
@@ -45,11 +53,15 @@ class AudioRecorder extends SharedObject {
     return { isRecording: this.#isRecording && !isInCall, durationMillis, metering: -20 };
   }
 
-  /** The file is playable only after this call. */
-  async stop(): Promise<void> {
+  /** The file is playable only after this call. Only Android returns a status, which has no `url` after a failure. */
+  async stop(): Promise<{ url?: string | null } | undefined> {
     this.assertUsable();
-    if (this.#isRecording && this.uri !== null) writeFileSync(new URL(this.uri), VOICE);
+    const isAndroid = Platform.OS === 'android';
+    const fails = isAndroid && media().encoderFails;
+    if (this.#isRecording && this.uri !== null && !fails) writeFileSync(new URL(this.uri), VOICE);
     this.#isRecording = false;
+    if (!isAndroid) return undefined;
+    return fails ? {} : { url: this.uri };
   }
 }
 
@@ -59,14 +71,22 @@ class AudioPlayer extends SharedObject {
   readonly uri: string;
   playing = false;
   #currentTime = 0;
+  readonly #lifecycle: { remove(): void };
 
   constructor(uri: string) {
     super();
     this.uri = uri;
     media().players.push(this);
+    // The module pauses its players in the background, and resumes them afterward.
+    let wasPlaying = false;
+    this.#lifecycle = listen('AppState.change', (state) => {
+      if (state === 'background') [wasPlaying, this.playing] = [this.playing, false];
+      else if (state === 'active' && wasPlaying) [wasPlaying, this.playing] = [false, true];
+    });
   }
 
   play(): void {
+    if (!isEnabled) return;
     this.playing = canPlay(this.uri, Platform.OS);
     this.#report(this.playing ? null : 'Cannot Open');
   }
@@ -87,6 +107,7 @@ class AudioPlayer extends SharedObject {
 
   remove(): void {
     this.assertUsable();
+    this.#lifecycle.remove();
   }
 
   #report(error: string | null = null): void {

@@ -1,9 +1,10 @@
 import { extname } from 'node:path';
 import type * as Picker from 'expo-document-picker';
 import { Platform } from 'react-native';
-import { media, writeTemporaryFile } from '../media-state.ts';
+import { checkNoModal, media, writeTemporaryFile } from '../media-state.ts';
 
 export async function getDocumentAsync(options: Picker.DocumentPickerOptions) {
+  checkNoModal(Platform.OS);
   const { multiple = false, copyToCacheDirectory = true } = options;
   // iOS always imports a copy. Android returns the provider's `content://` URI, which is a file here.
   const source = Platform.OS === 'ios' ? 'tmp/org.example.parley-Inbox' : 'Provider';

@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import type * as Picker from 'expo-image-picker';
 import { Platform } from 'react-native';
-import { type Choice, media, writeTemporaryFile } from '../media-state.ts';
+import { checkNoModal, type Choice, media, writeTemporaryFile } from '../media-state.ts';
 import { getPermission, requestPermission } from '../permissions.ts';
 
 export const UIImagePickerPreferredAssetRepresentationMode = { Compatible: 'compatible' };
@@ -19,6 +19,7 @@ export async function launchCameraAsync(options: Picker.ImagePickerOptions) {
 }
 
 export async function launchImageLibraryAsync(options: Picker.ImagePickerOptions) {
+  checkNoModal(Platform.OS);
   const state = media();
   const limit = options.allowsMultipleSelection ? options.selectionLimit || Infinity : 1;
   const choices = state.choices.splice(0).slice(0, limit);
