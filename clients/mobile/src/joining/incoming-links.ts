@@ -36,7 +36,7 @@ export function holdInvitation(link: string, isAccepted = false): void {
   accepted = isAccepted ? link : undefined;
 }
 
-/** A user who signed in on a group's invitation has already agreed to join. */
+/** A user who signed in or out for an invitation has already agreed to it. */
 export function takeAcceptance(link: string): boolean {
   const isAccepted = accepted === link;
   accepted = undefined;

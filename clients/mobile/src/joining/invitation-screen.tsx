@@ -71,7 +71,10 @@ function SwitchAccount({ link, url, text }: { link: string; url: string; text: s
     <EmptyState title={strings.invitationTo(new URL(url).host)} text={text}>
       <Button label={strings.signOutToAccept} onPress={() => setConfirming(true)} />
       {isConfirming && (
-        <SignOutSheet onSignOut={() => holdInvitation(link)} onClose={() => setConfirming(false)} />
+        <SignOutSheet
+          onSignOut={() => holdInvitation(link, true)}
+          onClose={() => setConfirming(false)}
+        />
       )}
     </EmptyState>
   );

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { Field } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
-import { listenForInvitations } from './incoming-links.ts';
+import { listenForInvitations, takeAcceptance } from './incoming-links.ts';
 import { type Destination, openServer } from './open-server.ts';
 import { parseLink, unwrapLink } from './parse-link.ts';
 import { ScanButton } from './scan-button.tsx';
@@ -20,11 +20,10 @@ export function Welcome({ url = '', notice, onDone }: WelcomeProps) {
   const [text, setText] = useState(url);
   const [destination, setDestination] = useState<Destination>();
   const action = useAction();
-  // A link can arrive during a lookup, and the latest one must choose the server.
+  // The user can submit again during a lookup, and the latest address must choose the server.
   const queue = useRef<Promise<unknown>>(Promise.resolve());
   const open = (input: string): void => {
     setText(unwrapLink(input));
-    setDestination(undefined);
     action.run(async () => {
       const link = parseLink(input);
       if (link === undefined) throw new Error(strings.badAddress);
@@ -34,7 +33,14 @@ export function Welcome({ url = '', notice, onDone }: WelcomeProps) {
       if (queue.current === settled) setDestination(found);
     }, input);
   };
-  useEffect(() => listenForInvitations(open), []);
+  // Any app or page can send a link, so its server is not contacted until the user agrees.
+  const receive = (link: string): void => {
+    if (takeAcceptance(link)) return open(link);
+    setText(unwrapLink(link));
+    action.setError(undefined);
+  };
+  const isIdle = destination === undefined && !action.isBusy;
+  useEffect(() => (isIdle ? listenForInvitations(receive) : undefined), [isIdle]);
   if (destination !== undefined)
     return <SignIn {...destination} onBack={() => setDestination(undefined)} onDone={onDone} />;
   return (

@@ -67,11 +67,13 @@ function DeleteForm({ proof }: { proof: Proof }) {
       const fresh = createAuth({ url });
       const user = await signInWithProvider(fresh, url);
       if (user === undefined) return;
-      if (user.userId !== userId) {
+      try {
+        if (user.userId !== userId) throw new Error(strings.wrongProviderAccount);
+        await fresh.deleteAccount(request);
+      } catch (thrown) {
         await fresh.signOut();
-        throw new Error(strings.wrongProviderAccount);
+        throw thrown;
       }
-      await fresh.deleteAccount(request);
     } else await auth.deleteAccount(request);
     showToast(strings.accountDeleted);
     signOut();

@@ -30,6 +30,16 @@ async function enterAddress(text: string): Promise<void> {
   await tap('Continue');
 }
 
+async function confirmLink(url: string): Promise<void> {
+  await until(async () => (await readField(ADDRESS)) === url);
+  await tap('Continue');
+}
+
+async function openLink(url: string): Promise<void> {
+  spare.openUrl(toAppLink(url));
+  await confirmLink(url);
+}
+
 async function signUp(name: string, email?: string): Promise<void> {
   await type('Your name', name);
   if (email !== undefined) await type('Email address', email);
@@ -57,11 +67,12 @@ async function signOut(): Promise<void> {
 }
 
 /** Returns a recovery code. */
-async function setUpAuthenticator(): Promise<string> {
+async function setUpAuthenticator(onCodes?: () => void): Promise<string> {
   await tap('Open authenticator app');
   await enterCode(services.generateCode(await until(() => spare.openedUrls.pop())));
   await see('Recovery codes');
   const { children } = await see(/^([\w-]{8,} ){5}/);
+  onCodes?.();
   await tap('I’ve saved them');
   return (children[0] as string).split('\n')[0] ?? '';
 }
@@ -132,12 +143,12 @@ step('follows the closed, invite-only and approval policies', async () => {
   await see(/Ask your admin to reset your password/);
 
   await setPolicy('invite');
-  spare.openUrl(toAppLink(`${day.server.url}/?signup`));
+  await openLink(`${day.server.url}/?signup`);
   await signUp('Noor Aziz');
   await see(/^You need a valid invitation/);
 
   await setPolicy('open', 'approval');
-  spare.openUrl(toAppLink(`${day.server.url}/?signup`));
+  await openLink(`${day.server.url}/?signup`);
   await see('An admin approves each new account.');
   await signUp('Noor Aziz');
   await see('Waiting for approval');
@@ -209,7 +220,12 @@ step('switches to another server, verifies an address and sets up required 2FA',
   await enterCode(`${code}0`);
   await see(/^Incorrect or expired code/);
   await enterCode(code);
-  const recoveryCode = await setUpAuthenticator();
+  // A link must not end the sign-in, because the recovery codes are shown only once.
+  const recoveryCode = await setUpAuthenticator(() => {
+    spare.openUrl(toAppLink(`${day.server.url}/?signup`));
+  });
+  await see(`Invitation to ${new URL(day.server.url).host}`);
+  await tap('Back');
   await signOut();
 
   await tap('Continue');
@@ -238,9 +254,17 @@ step('deletes an account with its password', async () => {
   await see('Incorrect username or password.');
 });
 
+step('waits for a tap before a link changes the server', async () => {
+  const link = `${day.server.url}/?signup`;
+  spare.openUrl(toAppLink(link));
+  await until(async () => (await readField(ADDRESS)) === link);
+  await spare.restart();
+  expect(await readField(ADDRESS)).toBe(companyUrl);
+});
+
 step('verifies an optional address after an invited sign-up', async () => {
   const link = `${companyUrl}/?invite=${(await company.run('invite', 'create')).trim()}`;
-  spare.openUrl(toAppLink(link));
+  await openLink(link);
   await signUp('Omar Said', 'omar@example.org');
   await setUpAuthenticator();
   await see('Skip for now');
@@ -294,6 +318,7 @@ step('starts from an invitation, signs up and lands in its group', async () => {
   const { code } = await day.server.admin<{ code: string }>('CreateInvite', { uses: 1 });
   const link = await createGroupLink('Newcomers', { accountsOnly: true });
   await day.phone.launch({ url: toAppLink(`${link}?invite=${code}`) });
+  await confirmLink(`${link}?invite=${code}`);
   await see({ role: 'heading', name: 'Newcomers' });
   expect(findAll('Join as a guest')).toEqual([]);
   await type('Your name', 'Mia Novak');

@@ -204,6 +204,14 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
         )}
         {notice !== undefined && <p role="status">{notice}</p>}
       </div>
+      {(heading !== undefined || props.invite !== undefined || props.prefersSignUp) &&
+        getPlatform() !== 'desktop' && (
+          <p className="gate-swap">
+            <a href={`parley://invitation?url=${encodeURIComponent(location.href)}`}>
+              {strings.openInApp}
+            </a>
+          </p>
+        )}
       {isNew && terms.hasUnclaimed && props.isAwaited !== true && (
         <p className="gate-notice">{strings.importNotice}</p>
       )}

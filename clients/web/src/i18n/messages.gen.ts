@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 802;
+export const MESSAGE_COUNT = 803;
 
 export type Messages = {
   opening: string;
@@ -18,6 +18,7 @@ export type Messages = {
   createAnAccount: string;
   newHere: string;
   haveAccount: string;
+  openInApp: string;
   or: string;
   signInWith: (provider: string) => string;
   signInElsewhere: string;
