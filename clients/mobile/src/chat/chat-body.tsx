@@ -65,6 +65,7 @@ export function ChatBody({ conversation, target }: ChatBodyProps) {
           conversation={conversation}
           rows={state?.rows ?? []}
           onSent={() => jumpTo('latest')}
+          onShow={(sequence) => jumpTo(sequence, 'here')}
         />
       )}
       {!info.canSend && isSynced && <ReadOnlyBar conversation={conversation} />}

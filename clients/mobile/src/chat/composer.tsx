@@ -1,8 +1,8 @@
 /** The message field, with the message that it answers or edits, and the attached files. */
-import type { Conversation, Draft, MessageRow, Row, SendOptions } from '@parley/sdk';
-import { cancelEdit, findBegunMention, parseDraft, useHasFeature } from '@parley/sdk/internal';
-import { useClient, useInfo, useStore } from '@parley/sdk/react';
-import { type ComponentRef, useEffect, useReducer, useRef, useState } from 'react';
+import { type Conversation, type Draft, isDraftKept, type MessageRow, type Row } from '@parley/sdk';
+import { cancelEdit, findBegunMention, useHasFeature } from '@parley/sdk/internal';
+import { useInfo, useStore } from '@parley/sdk/react';
+import { useReducer, useState } from 'react';
 import { Platform, StyleSheet, TextInput, View } from 'react-native';
 import { useName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -10,22 +10,23 @@ import { AttachButton, StagedStrip } from '../media/attach.tsx';
 import { useStagedFiles } from '../media/staged-files.ts';
 import { RecordButton, RecordingBar, useRecorder } from '../media/voice-recorder.tsx';
 import { IconButton } from '../ui/controls.tsx';
-import { useAction } from '../ui/errors.ts';
 import { Banner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
+import { useFocus } from '../ui/use-focus.ts';
 import { QuoteView } from './bubble.tsx';
 import { summarizeRow } from './content.ts';
 import { MentionList } from './mention-list.tsx';
+import { useSave, useSend } from './use-submit.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;
   readonly rows: readonly Row[];
   readonly onSent: () => void;
+  readonly onShow: (sequence: number) => void;
 }
 
-export function Composer({ conversation, rows, onSent }: ComposerProps) {
+export function Composer({ conversation, rows, onSent, onShow }: ComposerProps) {
   const colors = useColors();
-  const client = useClient();
   const { id, threadRoot } = conversation;
   const info = useInfo(conversation);
   const hasTimer = info.messageTimerMs > 0;
@@ -37,13 +38,11 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
   const canAttach = useHasFeature()('media', info) && editOf === undefined;
   const staged = useStagedFiles(threadRoot ? `${id}/${threadRoot}` : id);
   const recorder = useRecorder(staged);
-  const { run, error } = useAction();
-  const field = useRef<ComponentRef<typeof TextInput>>(null);
+  const sending = useSend(conversation, staged, onSent);
+  const saving = useSave(conversation, target, onShow);
+  const field = useFocus(editOf ?? replyTo);
   const [caret, setCaret] = useState(Infinity);
   const [, render] = useReducer((count: number) => count + 1, 0);
-  useEffect(() => {
-    if (editOf ?? replyTo) field.current?.focus();
-  }, [editOf, replyTo]);
 
   const write = (next: string): void => {
     conversation.draft.set({ ...draft, text: next });
@@ -57,41 +56,20 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
     write(before + text.slice(caret));
     setCaret(before.length);
   };
-  const post = (files?: SendOptions['files']) => {
-    // The user can keep typing while the files are being read.
-    const { text: markup, replyTo: quoted } = conversation.draft.get();
-    const content = markup.trim() === '' ? {} : { text: parseDraft(markup, client, conversation) };
-    const sent = conversation.send(content, {
-      ...(quoted && { replyTo: quoted }),
-      ...(files && { files }),
-    });
-    onSent();
-    return sent;
-  };
-  const save = (): void => {
-    if (target?.content === undefined) throw new Error(strings.editedMessageMissing);
-    // An edit replaces the whole message.
-    const { text: previous, attachments, card } = target.content;
-    conversation.edit(target.key, {
-      text: parseDraft(text, client, conversation, previous),
-      ...(attachments && { attachments }),
-      ...(card && text.includes(card.url) && { card }),
-    });
-  };
   const hasFiles = editOf === undefined && staged.count > 0;
-  const submit = (): void =>
-    run(async () => (editOf ? save() : hasFiles ? staged.send(post) : post()));
+  const error = editOf ? saving.error : sending.error;
 
   return (
     <>
       {error !== undefined && <Banner text={error} />}
+      {!isDraftKept(draft) && <Banner text={strings.tooLongToKeep} />}
       <MentionList conversation={conversation} begun={begun} onSelect={mention} />
       {(editOf ?? replyTo) !== undefined && (
         <DraftNote conversation={conversation} draft={draft} target={target} />
       )}
       {editOf === undefined && <StagedStrip staged={staged} />}
       {recorder.isActive ? (
-        <RecordingBar recorder={recorder} onSend={() => run(() => staged.send(post))} />
+        <RecordingBar recorder={recorder} onSend={() => sending.send(true)} />
       ) : (
         <View style={styles.bar}>
           {canAttach && <AttachButton staged={staged} />}
@@ -116,7 +94,7 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
               icon={editOf ? 'check' : 'send'}
               label={editOf ? strings.save : strings.send}
               kind="primary"
-              onPress={submit}
+              onPress={editOf ? saving.save : () => sending.send(hasFiles)}
             />
           ) : (
             canAttach && <RecordButton recorder={recorder} />

@@ -27,7 +27,6 @@ interface MessageActionsProps {
 }
 
 export function MessageActions({ conversation, row, onClose }: MessageActionsProps) {
-  const colors = useColors();
   const navigation = useRoutes();
   const info = useInfo(conversation);
   const sender = useName(row.sender);
@@ -68,27 +67,10 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
         <QuoteView title={row.mine ? strings.youName : sender} text={summarizeRow(row)} />
       </View>
       {sequence !== undefined && offers('reactions', info) && (
-        <View style={styles.reactions}>
-          {REACTIONS.map((emoji) => {
-            const isMine = row.reactions.some((each) => each.emoji === emoji && each.me);
-            return (
-              <Pressable
-                key={emoji}
-                role="checkbox"
-                aria-checked={isMine}
-                onPress={choose(() => conversation.react(key, emoji, !isMine))}
-                style={[
-                  styles.reaction,
-                  { backgroundColor: isMine ? colors.outgoing : colors.field },
-                ]}
-              >
-                <Label size="large" allowFontScaling={false}>
-                  {emoji}
-                </Label>
-              </Pressable>
-            );
-          })}
-        </View>
+        <ReactionBar
+          row={row}
+          onReact={(emoji, isOn) => choose(() => conversation.react(key, emoji, isOn))()}
+        />
       )}
       {canAnswer && draft.get().editOf === undefined && (
         <Row
@@ -113,7 +95,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
           onPress={choose(() => startEdit(conversation, row))}
         />
       )}
-      {!row.mine && sequence !== undefined && (
+      {!row.mine && sequence !== undefined && offers('reports') && (
         <Row
           icon="flag"
           title={strings.report}
@@ -137,6 +119,36 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
         <Row icon="trash" kind="danger" title={strings.delete} onPress={() => setDeleting(true)} />
       )}
     </Sheet>
+  );
+}
+
+function ReactionBar({
+  row,
+  onReact,
+}: {
+  row: MessageRow;
+  onReact: (emoji: string, isOn: boolean) => void;
+}) {
+  const colors = useColors();
+  return (
+    <View style={styles.reactions}>
+      {REACTIONS.map((emoji) => {
+        const isMine = row.reactions.some((each) => each.emoji === emoji && each.me);
+        return (
+          <Pressable
+            key={emoji}
+            role="checkbox"
+            aria-checked={isMine}
+            onPress={() => onReact(emoji, !isMine)}
+            style={[styles.reaction, { backgroundColor: isMine ? colors.outgoing : colors.field }]}
+          >
+            <Label size="large" allowFontScaling={false}>
+              {emoji}
+            </Label>
+          </Pressable>
+        );
+      })}
+    </View>
   );
 }
 

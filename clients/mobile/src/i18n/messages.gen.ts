@@ -668,4 +668,5 @@ export type Messages = {
   selfTestFailed: string;
   secureStorageFailed: string;
   eraseLosesKeys: string;
+  tooLongToKeep: string;
 };

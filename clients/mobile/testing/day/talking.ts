@@ -5,9 +5,12 @@ import type { Client, Conversation, Message } from '@parley/sdk';
 import type { Page } from 'playwright-core';
 import type * as ReactNative from 'react-native';
 import { createPoll, startBot, streamMessage } from '../../../../tests/browser/mobile/bot.ts';
+import { createGeotaggedPhoto } from '../../../../tests/browser/mobile/phone-media.ts';
 import type { Person } from '../../../../tests/browser/mobile/day-server.ts';
 import * as web from '../../../../tests/browser/user-actions.ts';
 import { day, step } from '../day.ts';
+import { media } from '../media-state.ts';
+import type * as Manipulator from '../mocks/expo-image-manipulator.ts';
 import { clipboard } from '../mocks/expo-clipboard.ts';
 import { tapNotification } from '../mocks/expo-notifications.ts';
 import { loadModule } from '../phone.ts';
@@ -87,7 +90,9 @@ step('describes changes to a group, and exchanges formatting', async () => {
   await getRow('Bring rope').locator('code', { hasText: 'rope' }).waitFor();
   await web.send(page, '**Plan**\n> wind is north\n1. rig\n2. sail\n```\nknots = 12\n```');
   for (const text of ['wind is north', '2.', 'sail', 'knots = 12']) await see(text);
-  expect(JSON.stringify(findAll('Plan').map(({ props }) => props['style']))).toContain('"700"');
+  expect(JSON.stringify(findAll('Plan').map(({ props }) => props['style'] as unknown))).toContain(
+    '"700"',
+  );
 
   await web.send(page, 'iPhone 15 لا يعرض الإشعارات');
   expect((await see(/^iPhone 15/)).children[0]).toBe('\u200f');
@@ -227,6 +232,45 @@ stepInGroup('edits without losing the draft, copies, deletes and reports', async
   await tap('Delete for me');
   await gone('Under cover');
 });
+
+stepInGroup(
+  'sends the caption as it was at the tap, while the photo is still being prepared',
+  async () => {
+    const { ImageRef } = loadModule<typeof Manipulator>('./mocks/expo-image-manipulator.ts');
+    let isPrepared = false;
+    const save = jest.spyOn(ImageRef.prototype, 'saveAsync');
+    save.mockImplementationOnce(async function (this: Manipulator.ImageRef, options) {
+      await until(() => isPrepared);
+      save.mockRestore();
+      return this.saveAsync(options);
+    });
+    await send('Low tide at two');
+    await getRow('Low tide at two').waitFor();
+    const buffer = await createGeotaggedPhoto(300, 200);
+    media().choices = [{ name: 'jetty.jpg', mimeType: 'image/jpeg', buffer }];
+    await tap('Add files');
+    await tap('Photos and videos');
+    await until(() => save.mock.calls.length > 0);
+    await type('Message', 'The jetty');
+    await tap('Send');
+    await type('Message', 'The jetty And also');
+    await choose('Low tide at two', 'Reply');
+    await choose('Low tide at two', 'Edit');
+    await see('Editing your message');
+    await type('Message', 'Low tide at three');
+    isPrepared = true;
+    const caption = JSON.stringify(await findMessage('The jetty'));
+    expect(caption).toContain('"body":"The jetty"');
+    expect(caption).toContain('jetty.jpg');
+    expect(await readField('Message')).toBe('Low tide at three');
+    await tap('Save');
+    await getRow('Low tide at three').waitFor();
+    expect(await readField('Message')).toBe('And also');
+    await tap('Cancel reply');
+    await gone('Cancel reply');
+    await type('Message', '');
+  },
+);
 
 stepInGroup('votes in a poll', async () => {
   group.send(createPoll({ question: 'Which day?', options: ['Friday', 'Sunday'] }));

@@ -80,9 +80,9 @@ export class SavedDraft implements DraftStore {
   take(): readonly StorePut<OwnTable>[] {
     this.#cancel?.();
     this.#cancel = undefined;
-    const { aside } = this.get();
+    const { aside, replyTo } = this.get();
     if (this.#cell.get() === EMPTY) return [];
-    const rest = aside === undefined ? EMPTY : { text: aside };
+    const rest = aside === undefined ? EMPTY : { text: aside, ...(replyTo && { replyTo }) };
     this.#cell.set(rest);
     this.#onChange(rest);
     return [this.#toPut(rest)];
