@@ -20,7 +20,7 @@ export function GroupedCode(props: { text: string; size: 4 | 5; columns: 3 | 4 }
   return (
     <View style={[styles.box, { backgroundColor: useColors().field }]}>
       <Label
-        aria-label={groups.map((group) => [...group].join(' ')).join(', ')}
+        aria-label={groups.map((group) => group.split('').join(' ')).join(', ')}
         style={styles.code}
       >
         {text.join('').trim()}

@@ -3,6 +3,7 @@ import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { canManage, hasRight, useHasFeature } from '@parley/sdk/internal';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
+import { Platform } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { usePicturePicker } from '../media/picture-picker.tsx';
 import { Button, Field } from '../ui/controls.tsx';
@@ -10,6 +11,7 @@ import { useAction } from '../ui/errors.ts';
 import { Row, Section, SwitchRow } from '../ui/rows.tsx';
 import { ErrorText } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
+import { useFocus } from '../ui/use-focus.ts';
 import { describeGroupError } from './errors.ts';
 import { useRowAction } from './use-row-action.ts';
 
@@ -41,8 +43,10 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
             <Row
               icon="photo"
               title={strings.editGroup.photo}
-              detail={picker.isBusy ? strings.loading : info.encrypted ? strings.pictureIsSeen : ''}
-              onPress={picker.open}
+              detail={
+                picker.isBusy ? strings.savingPicture : info.encrypted ? strings.pictureIsSeen : ''
+              }
+              onPress={() => picker.open()}
             />
           )}
           {info.picture !== undefined && (
@@ -108,6 +112,8 @@ function TextSheet({
 }) {
   const [text, setText] = useState(conversation.info.get()[field]);
   const { run, isBusy, error, setError } = useAction(describeGroupError);
+  const isAndroid = Platform.OS === 'android';
+  const input = useFocus(isAndroid ? field : undefined);
   const save = async (): Promise<void> => {
     if (field === 'name' && text.trim() === '') return setError(strings.groupNameMissing);
     await conversation.update({ [field]: text.trim() });
@@ -117,7 +123,8 @@ function TextSheet({
     <Sheet title={strings.editGroup[field]} onClose={onClose}>
       <Field
         label={strings.groupFields[field]}
-        autoFocus
+        ref={input}
+        autoFocus={!isAndroid}
         autoCorrect
         autoCapitalize="sentences"
         multiline={field === 'description'}

@@ -6,10 +6,11 @@ import { View } from 'react-native';
 import { useName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
+import { Button, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { Row } from '../ui/rows.tsx';
 import { ErrorText } from '../ui/screen.tsx';
-import { Confirm, Sheet } from '../ui/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 
 interface MemberMenuProps {
   readonly conversation: Conversation;
@@ -22,13 +23,23 @@ export function MemberMenu({ conversation, userId, choices, onClose }: MemberMen
   const { members } = conversation;
   const navigation = useRoutes();
   const name = useName(userId);
-  const { run, error } = useAction();
+  const { run, isBusy, error, setError } = useAction();
   const [isRemoving, setRemoving] = useState(false);
   const setRole = (role: Role): void => run(() => members.setRole(userId, role).then(onClose));
   const openProfile = (): void => {
     onClose();
     navigation.navigate('person', { userId });
   };
+  const remove = (): void => run(() => members.remove(userId).then(onClose), 'remove');
+  // iOS cannot dismiss two sheets at once, so the sheet changes its content.
+  if (isRemoving)
+    return (
+      <Sheet title={strings.askRemoveMember(name)} onClose={onClose}>
+        <Label color="muted">{strings.askRemoveMemberMore}</Label>
+        <ErrorText text={error} />
+        <Button label={strings.remove} kind="danger" isBusy={isBusy} onPress={remove} />
+      </Sheet>
+    );
   return (
     <Sheet isMenu title={name} onClose={onClose}>
       <Row icon="person" title={strings.viewProfile} onPress={openProfile} />
@@ -45,21 +56,15 @@ export function MemberMenu({ conversation, userId, choices, onClose }: MemberMen
           icon="leave"
           kind="danger"
           title={strings.removeFromChat}
-          onPress={() => setRemoving(true)}
+          onPress={() => {
+            setError(undefined);
+            setRemoving(true);
+          }}
         />
       )}
       <View style={{ paddingHorizontal: 20 }}>
         <ErrorText text={error} />
       </View>
-      {isRemoving && (
-        <Confirm
-          title={strings.askRemoveMember(name)}
-          text={strings.askRemoveMemberMore}
-          label={strings.remove}
-          onConfirm={() => members.remove(userId).then(onClose)}
-          onClose={() => setRemoving(false)}
-        />
-      )}
     </Sheet>
   );
 }

@@ -61,7 +61,8 @@ function ContactRows({ userId, name, canAdd }: { userId: string; name: string; c
   const state = useStore(people.contacts).get(userId);
   const run = useRowAction();
   const [isBlocking, setBlocking] = useState(false);
-  const set = (next: 'friend' | 'none'): void => run(() => people.setContact(userId, next));
+  // The row can change before the response arrives, and a tap on the new row is not a double tap.
+  const set = (next: 'friend' | 'none'): void => run(() => people.setContact(userId, next), next);
   return (
     <Section>
       {hasFeature('contacts') && (

@@ -1,4 +1,5 @@
 /** Text, buttons and fields in the app's style. */
+import type { ComponentRef, Ref } from 'react';
 import {
   ActivityIndicator,
   Linking,
@@ -89,7 +90,7 @@ export function Field({
   label,
   note,
   ...props
-}: TextInputProps & { label: string; note?: string }) {
+}: TextInputProps & { label: string; note?: string; ref?: Ref<ComponentRef<typeof TextInput>> }) {
   const colors = useColors();
   return (
     <View style={{ gap: 6 }}>

@@ -82,12 +82,16 @@ async function scan(code: string): Promise<void> {
 /** Returns the text that the visible QR code was generated from. */
 async function readQrCode(label: string): Promise<string> {
   let fiber = (await see(label)).unstable_fiber;
-  while (fiber && typeof fiber.memoizedProps?.text !== 'string') fiber = fiber.return;
-  return String(fiber?.memoizedProps.text);
+  const readText = () => (fiber?.memoizedProps as { text?: unknown } | undefined)?.text;
+  while (fiber && typeof readText() !== 'string') fiber = fiber.return;
+  return String(readText());
 }
 
 async function readCode(pattern: RegExp): Promise<string> {
-  return (await see(pattern)).children.join('').replace(/\s/g, '');
+  return (await see(pattern)).children
+    .filter((child) => typeof child === 'string')
+    .join('')
+    .replace(/\s/g, '');
 }
 
 async function createRecoveryKey(button: string): Promise<string> {

@@ -140,7 +140,7 @@ step('creates one group, despite a double tap and a lost connection', async () =
   await tap('New group');
   await tap('Create group');
   await see('Enter a group name.');
-  await type('Group name', 'Regatta');
+  await type('Group name', 'Flotilla');
   day.phone.goOffline();
   await type('Name or username', 'paul');
   await tap(checkbox('Paul Ortiz'));
@@ -151,27 +151,27 @@ step('creates one group, despite a double tap and a lost connection', async () =
   onClick({ nativeEvent: {} });
   await say('Welcome aboard');
   day.phone.goOnline();
-  await web.openFromList(paulsPage, 'Regatta');
+  await web.openFromList(paulsPage, 'Flotilla');
   await seeInBrowser(paulsPage, 'Welcome aboard');
   await back();
   await see('You: Welcome aboard');
-  expect(findAll(button('Regatta')).length).toBe(1);
+  expect(findAll(button('Flotilla')).length).toBe(1);
   await web.send(paulsPage, `@${day.user.username} ready?`);
   await see('You were mentioned');
 });
 
 step('edits the group and manages its members', async () => {
-  await openDetails('Regatta');
+  await openDetails('Flotilla');
   await tap('Edit name');
   await type('Name', ' ');
   await tap('Save');
   await see('Enter a group name.');
-  await type('Name', 'Regatta crew');
+  await type('Name', 'Flotilla crew');
   await tap('Save');
   await tap('Edit topic');
   await type('Topic', 'Saturday at nine');
   await tap('Save');
-  await seeInBrowser(paulsPage, 'Regatta crew');
+  await seeInBrowser(paulsPage, 'Flotilla crew');
   await seeInBrowser(paulsPage, 'Saturday at nine');
   const buffer = await createGeotaggedPhoto(300, 300);
   media().choices = [{ name: 'boat.jpg', mimeType: 'image/jpeg', buffer }];
@@ -202,7 +202,7 @@ step('edits the group and manages its members', async () => {
 });
 
 step('shares and revokes an invitation link', async () => {
-  await openDetails('Regatta crew');
+  await openDetails('Flotilla crew');
   await tap('Invite by link');
   await tap('Create link');
   await tap('Share link');
@@ -221,7 +221,7 @@ step('shares and revokes an invitation link', async () => {
 });
 
 step('leaves the group only once it has another owner', async () => {
-  await openDetails('Regatta crew');
+  await openDetails('Flotilla crew');
   await tap('Leave group');
   await tap(button('Leave'));
   await see(/This chat needs an owner/);
@@ -231,7 +231,7 @@ step('leaves the group only once it has another owner', async () => {
   await tap('Leave group');
   await tap(button('Leave'));
   await see(heading('Chats'));
-  await gone('Regatta crew');
+  await gone('Flotilla crew');
   await seeInBrowser(paulsPage, 'Mia Novak left');
 });
 
