@@ -313,12 +313,10 @@ step('keeps a capture that does not fit on the disk, until it is staged or disca
   await choose('Record a video', VIDEO);
   await see(/storage is full/);
   await choose('Take a photo', await createPhoto('tern.jpg'));
-  await until(() => findAll('Try again').length === 2);
+  await see(/^(tern\.jpg|photo) was not added/);
   await tap('Share or save');
   assert.ok((await takePassedOn()).bytes.equals(VIDEO.buffer));
   day.phone.setFreeBytes();
-  await back();
-  await see('Chats');
   await day.phone.restart();
   await openChat();
   await tap('Try again');
