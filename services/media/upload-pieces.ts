@@ -85,7 +85,10 @@ export class UploadPieces {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only `createLink` has the secret
       grant = this.#cipher.open(path, Buffer.from(token, 'base64url')) as Token;
     } catch {
-      throw new ParleyError('TOKEN_INVALID', 'this link was not signed by this server');
+      throw new ParleyError(
+        'TOKEN_INVALID',
+        'the Authorization header is missing or wrong: send the headers that came with this link',
+      );
     }
     if (grant.expiresMs <= this.#options.clock.nowMs())
       throw new ParleyError('TOKEN_EXPIRED', 'this link has expired: request a new one');
