@@ -1,11 +1,9 @@
 /** The fields and choices of the first sign-in step. */
 import { type Action, type getEmailCheck, suggestUsername } from '@parley/sdk/internal';
-import { useEffect } from 'react';
 import type { TextInputProps } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { Button, Field } from '../ui/controls.tsx';
 import { Banner } from '../ui/screen.tsx';
-import { holdInvitation, listenForInvitations } from './incoming-links.ts';
 import type { Destination } from './open-server.ts';
 import { Step } from './step.tsx';
 
@@ -43,12 +41,6 @@ export function SignInForm(props: SignInFormProps) {
   const { server, group, mode, isImported, action, show, submit, openProvider } = props;
   const { url, policy } = server;
   const canSignUp = allowsSignUp(props);
-  // A link returns to the first screen. During a request or a later step, the link waits until the sign-in has ended.
-  const leave = (link: string): void => {
-    holdInvitation(link);
-    props.onBack();
-  };
-  useEffect(() => (action.isBusy ? undefined : listenForInvitations(leave)), [action.isBusy]);
   const name = server.name || 'Parley';
   const hasForm = policy.passwords || mode === 'guest';
   const isSignUp = hasForm && mode === 'sign-up';

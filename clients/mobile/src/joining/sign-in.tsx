@@ -9,12 +9,12 @@ import {
   type SignInStep,
   USERNAME,
 } from '@parley/sdk/internal';
-import { useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { language, strings } from '../i18n/strings.ts';
 import { Button } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { showToast } from '../ui/toast.tsx';
-import { holdInvitation } from './incoming-links.ts';
+import { holdInvitation, listenForInvitations } from './incoming-links.ts';
 import { CodeStep, ForgotPassword, RecoveryCodes } from './next-steps.tsx';
 import type { Destination } from './open-server.ts';
 import { signInWithProvider } from './provider.ts';
@@ -46,6 +46,7 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
   const isImported = link.username !== undefined && link.inviteCode !== undefined;
   const inviteCode = extractInviteCode(values.inviteCode);
   const emailCheck = isImported ? undefined : getEmailCheck(policy, inviteCode !== '', link.email);
+  useLeaveForLink(next, action.isBusy, props.onBack);
 
   const finish = (): void => {
     if (group) holdInvitation(`${url}/join/${group.code}`, true);
@@ -119,6 +120,16 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
       onForgot={() => setNext({ wants: 'reset' })}
     />
   );
+}
+
+/** A link returns to the first screen, unless a sign-in is in progress. In that case, the link waits. */
+function useLeaveForLink(next: Next | undefined, isBusy: boolean, onLeave: () => void): void {
+  const isIdle = !isBusy && (!next || next.wants === 'reset' || next.wants === 'approval');
+  const leave = (link: string): void => {
+    holdInvitation(link);
+    onLeave();
+  };
+  useEffect(() => (isIdle ? listenForInvitations(leave) : undefined), [isIdle]);
 }
 
 interface NextStepProps extends Destination {
