@@ -7,7 +7,7 @@ import { SafeAreaProvider } from 'react-native-safe-area-context';
 import { account } from './account/account.ts';
 import { ServerInfoLoader } from './account/server-info.ts';
 import { AccountContext, SessionContext } from './account/session-context.ts';
-import { setCurrentServer, watchSystemLinks } from './joining/incoming-links.ts';
+import { setCurrentServer, watchSystemLinks } from './account/incoming-links.ts';
 import { Welcome } from './joining/welcome.tsx';
 import { eraseTemporaryFiles } from './media/originals.ts';
 import { Navigator } from './navigator.tsx';

@@ -15,7 +15,7 @@ import { EncryptionScreen } from './encryption/encryption-screen.tsx';
 import { ReadersScreen } from './encryption/readers-screen.tsx';
 import { SafetyNumberScreen } from './encryption/safety-number-screen.tsx';
 import { language } from './i18n/strings.ts';
-import { listenForInvitations } from './joining/incoming-links.ts';
+import { listenForInvitations } from './account/incoming-links.ts';
 import { InvitationScreen } from './joining/invitation-screen.tsx';
 import { ListScreen } from './list/list-screen.tsx';
 import { useRecoveredFiles } from './media/staged-files.ts';

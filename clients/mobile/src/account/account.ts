@@ -7,7 +7,7 @@ import * as Keychain from 'expo-secure-store';
 import * as SQLite from 'expo-sqlite';
 import { AppState, Platform } from 'react-native';
 import { ParleyDevice } from '../../modules/parley-device/index.ts';
-import { encryption } from '../encryption/create-encryption';
+import { encryption } from './create-encryption';
 import { createPush } from '../push/create-push';
 
 /** Browsers have no secure storage. The web build exists for development and tests. */

@@ -9,7 +9,7 @@ import { getName } from '../account/avatar.tsx';
 import { useSession } from '../account/session-context.ts';
 import { ChatNotice } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
-import { ReadOnlyBar } from '../people/read-only-bar.tsx';
+import { ReadOnlyBar } from './read-only-bar.tsx';
 import { useRoutes } from '../routes.ts';
 import { Button } from '../ui/controls.tsx';
 import { Spinner } from '../ui/screen.tsx';

@@ -6,7 +6,7 @@ import { View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';
 import { ChatGate } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useTitle } from '../people/use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
 import { IconButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';

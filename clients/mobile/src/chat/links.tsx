@@ -5,7 +5,7 @@ import { findShortLinks } from '@parley/sdk/short-links';
 import { createContext, type ReactNode, useCallback, useState } from 'react';
 import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
-import { openInvitation } from '../joining/incoming-links.ts';
+import { openInvitation } from '../account/incoming-links.ts';
 import { useRoutes } from '../routes.ts';
 import { openLink } from '../ui/controls.tsx';
 import { Confirm } from '../ui/sheet.tsx';

@@ -4,7 +4,7 @@ import { useClient, useInfo, useStore } from '@parley/sdk/react';
 import { useMemo } from 'react';
 import { ChatGate } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useTitle } from '../people/use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
 import { IconButton } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';

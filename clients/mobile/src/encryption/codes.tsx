@@ -4,7 +4,7 @@ import { setStringAsync } from 'expo-clipboard';
 import { useState } from 'react';
 import { Platform, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
-import { Scanner } from '../joining/scanner.tsx';
+import { Scanner } from '../media/scanner.tsx';
 import { Button, Field, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText } from '../ui/screen.tsx';

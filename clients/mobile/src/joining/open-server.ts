@@ -6,7 +6,7 @@ import { account } from '../account/account.ts';
 import { fetchServer, type ServerInfo } from '../account/find-server.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeError } from '../ui/errors.ts';
-import type { ServerLink } from './parse-link.ts';
+import type { ServerLink } from '../account/parse-link.ts';
 
 export interface Destination {
   readonly server: ServerInfo;

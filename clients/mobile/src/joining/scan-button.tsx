@@ -4,7 +4,7 @@ import { Keyboard } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { Button } from '../ui/controls.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { Scanner } from './scanner.tsx';
+import { Scanner } from '../media/scanner.tsx';
 
 export function ScanButton({ onScan }: { onScan: (text: string) => void }) {
   const [isOpen, setOpen] = useState(false);

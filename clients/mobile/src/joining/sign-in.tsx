@@ -14,7 +14,7 @@ import { language, strings } from '../i18n/strings.ts';
 import { Button } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { showToast } from '../ui/toast.tsx';
-import { holdInvitation, listenForInvitations } from './incoming-links.ts';
+import { holdInvitation, listenForInvitations } from '../account/incoming-links.ts';
 import { CodeStep, ForgotPassword, RecoveryCodes } from './next-steps.tsx';
 import type { Destination } from './open-server.ts';
 import { signInWithProvider } from './provider.ts';

@@ -3,7 +3,7 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import { useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { isMuted, MuteDurations } from '../people/mute.tsx';
-import { useTitle } from '../people/use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import type { IconName } from '../ui/icon.tsx';
 import { Row } from '../ui/rows.tsx';
 import { Sheet } from '../ui/sheet.tsx';

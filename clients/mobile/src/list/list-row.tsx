@@ -9,7 +9,7 @@ import { OnlineDot } from '../chat/presence.tsx';
 import { Receipt } from '../chat/receipt.tsx';
 import { prefixSender } from '../i18n/catalog.ts';
 import { strings } from '../i18n/strings.ts';
-import { useTitle } from '../people/use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import { useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';

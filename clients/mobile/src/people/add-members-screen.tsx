@@ -7,7 +7,7 @@ import type { ScreenProps } from '../routes.ts';
 import { Button } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText, Header, Screen } from '../ui/screen.tsx';
-import { describeGroupError } from './errors.ts';
+import { describeGroupError } from '../ui/group-errors.ts';
 import { UserPicker, useMissingKeys } from './user-list.tsx';
 
 export function AddMembersScreen({ navigation, route }: ScreenProps<'addMembers'>) {

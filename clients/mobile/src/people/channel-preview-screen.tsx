@@ -13,7 +13,7 @@ import { Label } from '../ui/controls.tsx';
 import { Header, Note, Screen } from '../ui/screen.tsx';
 import { formatDay, formatTime } from '../ui/time.ts';
 import { RequestStatus, useOnlineRequest } from './online-request.tsx';
-import { ActionBar } from './read-only-bar.tsx';
+import { ActionBar } from '../chat/read-only-bar.tsx';
 
 export function ChannelPreviewScreen({ navigation, route }: ScreenProps<'channelPreview'>) {
   const { conversationId } = route.params;

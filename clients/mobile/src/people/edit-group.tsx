@@ -12,7 +12,7 @@ import { Row, Section, SwitchRow } from '../ui/rows.tsx';
 import { ErrorText } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useFocus } from '../ui/use-focus.ts';
-import { describeGroupError } from './errors.ts';
+import { describeGroupError } from '../ui/group-errors.ts';
 import { useRowAction } from './use-row-action.ts';
 
 /** The maximum length of each field. */

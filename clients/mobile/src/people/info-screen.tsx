@@ -21,12 +21,12 @@ import { Row, Section } from '../ui/rows.tsx';
 import { Header, Note, Screen } from '../ui/screen.tsx';
 import { Confirm } from '../ui/sheet.tsx';
 import { EditGroup } from './edit-group.tsx';
-import { Hero } from './hero.tsx';
+import { Hero } from '../account/hero.tsx';
 import { InviteLinks } from './invite-links.tsx';
 import { MemberMenu } from './member-menu.tsx';
 import { MuteRow } from './mute.tsx';
 import { SearchField } from '../ui/search-field.tsx';
-import { useTitle } from './use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import { UserRow } from './user-row.tsx';
 
 /** A longer list would bury the row below it. */

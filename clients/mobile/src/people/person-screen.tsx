@@ -12,7 +12,7 @@ import { openChat, type ScreenProps, useRoutes } from '../routes.ts';
 import { Row, Section } from '../ui/rows.tsx';
 import { Header, Screen } from '../ui/screen.tsx';
 import { Confirm } from '../ui/sheet.tsx';
-import { Hero } from './hero.tsx';
+import { Hero } from '../account/hero.tsx';
 import { MuteRow } from './mute.tsx';
 import { useRowAction } from './use-row-action.ts';
 import { describeUser } from './user-row.tsx';

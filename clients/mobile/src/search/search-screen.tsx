@@ -9,7 +9,7 @@ import { Avatar, useName } from '../account/avatar.tsx';
 import { isolate } from '../i18n/catalog.ts';
 import { language, strings } from '../i18n/strings.ts';
 import { SearchField } from '../ui/search-field.tsx';
-import { useTitle } from '../people/use-title.ts';
+import { useTitle } from '../account/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';
 import { Header, Note, Screen } from '../ui/screen.tsx';

@@ -16,7 +16,7 @@ import { Row, Section, SwitchRow } from '../ui/rows.tsx';
 import { Header, Screen } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { showToast } from '../ui/toast.tsx';
-import { SignOutSheet } from './sign-out-sheet.tsx';
+import { SignOutSheet } from '../joining/sign-out-sheet.tsx';
 
 const AUDIENCES = ['all', 'contacts', 'none'] as const;
 const PUSH_TEXTS: Readonly<Record<PushStatus, string>> = {

@@ -1,7 +1,7 @@
 /** Explains why a change to a group was rejected. */
 import { ClientError, type Reason } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
-import { describeError, describeReason } from '../ui/errors.ts';
+import { describeError, describeReason } from './errors.ts';
 
 export function describeRejection(
   reason: Reason,

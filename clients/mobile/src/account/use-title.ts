@@ -1,6 +1,6 @@
 import type { Info } from '@parley/sdk';
 import { useMe } from '@parley/sdk/react';
-import { useName } from '../account/avatar.tsx';
+import { useName } from './avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 
 export function useTitle({ name, peer, channel }: Info): string {

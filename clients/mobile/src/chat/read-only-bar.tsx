@@ -8,7 +8,7 @@ import { Button, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
-import { describeGroupError, describeRejection } from './errors.ts';
+import { describeGroupError, describeRejection } from '../ui/group-errors.ts';
 
 export function ReadOnlyBar({ conversation }: { conversation: Conversation }) {
   const client = useClient();

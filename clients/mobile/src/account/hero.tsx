@@ -1,7 +1,7 @@
 /** The picture, name and details at the top of a person's or group's screen. */
 import type { ComponentProps } from 'react';
 import { View } from 'react-native';
-import { Avatar } from '../account/avatar.tsx';
+import { Avatar } from './avatar.tsx';
 import { Label } from '../ui/controls.tsx';
 
 type HeroProps = ComponentProps<typeof Avatar> & {
