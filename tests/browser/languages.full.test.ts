@@ -1,6 +1,9 @@
 // @requires chromium
 // @covers core/i18n clients/react/src/i18n clients/web/src/i18n clients/web/src/worker
-/** Visits the screens of a day's chat in other languages. If SCREENSHOTS names a folder, it receives every screen. */
+/**
+ * Visits the screens of a day's chat in other languages. If SCREENSHOTS names a folder, it receives every screen.
+ * SCREEN_LANGUAGES replaces the default languages, as in `fr,hi`.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createChannel } from '@parley/sdk';
@@ -16,6 +19,7 @@ import { chooseFiles, createPhoto, createVideo, sendStaged, waitForImages } from
 import { openDirect, pageErrors, PASSWORD, send, uniqueUsername } from './user-actions.ts';
 
 const SCREENSHOTS = process.env['SCREENSHOTS'];
+const LANGUAGES = process.env['SCREEN_LANGUAGES']?.split(',');
 const PHONE = { width: 390, height: 800 };
 const DESKTOP = { width: 1100, height: 800 };
 
@@ -68,7 +72,7 @@ describe('languages', () => {
     await page.getByRole('button', { name: 'Iniciar sesión', exact: true }).waitFor();
   });
 
-  for (const language of ['ar', 'pseudo', 'ja'])
+  for (const language of LANGUAGES ?? ['ar', 'pseudo', 'ja'])
     for (const layout of ['workspace', 'messenger'])
       it(`shows the ${layout} layout in ${language} without clipped or untranslated text`, async () => {
         const { url } = fixture.server;
@@ -80,7 +84,7 @@ describe('languages', () => {
         await checkScreens(language, layout, (page, labels) => visitScreens(page, labels, layout));
       });
 
-  for (const language of ['ar', 'pseudo'])
+  for (const language of LANGUAGES ?? ['ar', 'pseudo'])
     it(`shows media, calls and encryption in ${language} without clipped or untranslated text`, () =>
       checkScreens(language, 'features', visitFeatures));
 
