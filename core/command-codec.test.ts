@@ -182,6 +182,11 @@ describe('commands', () => {
       [{ kind: COMMAND_KIND.accountForgotten }, '22', ''],
       [{ kind: COMMAND_KIND.holds, held: USER }, '32', `10000000${'03'.repeat(16)}`],
       [
+        { kind: COMMAND_KIND.holds, held: USER, merges: true },
+        '32',
+        `10000000${'03'.repeat(16)}01`,
+      ],
+      [
         { kind: COMMAND_KIND.updateConversation, ifVersion: 0, keepMs: 7 },
         '07',
         `10${'00'.repeat(8)}07${'00'.repeat(7)}`,

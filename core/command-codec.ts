@@ -130,7 +130,9 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
       for (const cursor of command.cursors) out.u53(cursor);
       return;
     case COMMAND_KIND.holds:
-      return void out.bytes(command.held);
+      out.bytes(command.held);
+      if (command.merges === true) out.u8(1);
+      return;
     case COMMAND_KIND.clusterMap:
       return void out.bytes(command.map);
     case COMMAND_KIND.split:
@@ -434,7 +436,12 @@ function decodeOtherCommand(kind: CommandKind, header: CommonFields, input: Byte
         cursors: Array.from({ length: input.u16() }, () => input.u53()),
       };
     case COMMAND_KIND.holds:
-      return { kind, ...header, held: input.bytes() };
+      return {
+        kind,
+        ...header,
+        held: input.bytes(),
+        ...(input.remaining === 0 ? {} : { merges: input.u8() === 1 }),
+      };
     case COMMAND_KIND.clusterMap:
       return { kind, ...header, map: input.bytes() };
     case COMMAND_KIND.split:

@@ -465,6 +465,8 @@ export interface HoldsCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.holds;
   /** Concatenated raw IDs. */
   readonly held: Uint8Array;
+  /** If true, the IDs are added to the shard's holds instead of replacing them. */
+  readonly merges?: boolean;
 }
 
 /** Replaces the cluster map (broker/placement/cluster-map.ts). Only the first shard receives this command. */

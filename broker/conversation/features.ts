@@ -86,6 +86,8 @@ export const FEATURE_LEVEL = {
   consumerProgress: 11,
   /** Notifications about expired sessions, which an older worker would drop. */
   expiryNotices: 11,
+  /** Adding holds to a shard's list. Older replicas would replace the list, so the proposer checks the level. */
+  mergedHolds: 11,
 } as const;
 
 /** The highest level that this version supports. */

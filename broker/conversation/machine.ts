@@ -46,7 +46,7 @@ import { applyBlock } from './direct.ts';
 import { EffectsChecksum } from './effects-checksum.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { applyClose, applyCreateGroup } from './group.ts';
-import { isHeld } from './holds.ts';
+import { applyHolds, isHeld } from './holds.ts';
 import { applyHide } from './hidden-messages.ts';
 import { applyAcceptInvite, applyCreateInvite, applyRevokeInvite } from './invite-commands.ts';
 import { applyJoinChannel } from './join-channel.ts';
@@ -394,7 +394,7 @@ export class PackedConversationMachine implements ConversationMachine {
     if (decoded.kind === COMMAND_KIND.clusterMap)
       this.#settings = { ...this.#settings, clusterMap: decoded.map.slice() };
     else if (decoded.kind === COMMAND_KIND.holds)
-      this.#settings = { ...this.#settings, held: decoded.held.slice() };
+      this.#settings = { ...this.#settings, held: applyHolds(this.#settings.held, decoded) };
     else {
       invariant(decoded.kind === COMMAND_KIND.shardSettings, 'conversation.settings-command');
       this.#settings = toShardSettings(decoded, this.#settings);

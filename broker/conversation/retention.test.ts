@@ -114,6 +114,9 @@ describe('a legal hold', () => {
     shard.settings({ membersMax: 7 });
     shard.restart();
     assert.deepEqual(deleted(), [undefined, true], 'other settings and a restart leave it');
+    const merge = { kind: COMMAND_KIND.holds, timeMs: 0, key: testId(0, 5), caller: NO_ID };
+    shard.apply(encodeCommand({ ...merge, held: direct.id, merges: true }));
+    assert.deepEqual(deleted(), [true, true], 'a merge releases no hold');
     setHolds(shard);
     assert.deepEqual(deleted(), [undefined, undefined]);
   });

@@ -212,8 +212,8 @@ describe('unreferenced files (R033)', () => {
       database.query({ name: '', text }, []);
     const hold = (heldId: string): Promise<boolean> =>
       fixture.stores.holds.addHold({ heldId, reason: '', addedBy: '', addTimeMs: nowMs });
-    /** The number of holds in each list that the shard received. */
-    let sent: number[] = [];
+    /** For each list that the shard received, its effect and the number of holds. */
+    let sent: string[] = [];
 
     /** Returns a function that accepts the loss. */
     async function rollBack(): Promise<() => Promise<void>> {
@@ -228,7 +228,8 @@ describe('unreferenced files (R033)', () => {
         chats: { list: async () => [] },
         epoch,
         shards: () => 1,
-        writeHolds: async (_, held) => sent.push(held.length / 16) > 0,
+        writeHolds: async (_, held, merges) =>
+          sent.push(`${merges ? 'merge' : 'replace'} ${held.length / 16}`) > 0,
         whenUsed: () => ({ cancel: () => undefined }),
         clock: REAL_CLOCK,
         timers: REAL_TIMERS,
@@ -254,15 +255,15 @@ describe('unreferenced files (R033)', () => {
       assert.deepEqual(await run('select from media'), []);
     });
 
-    it('adding one lost hold again does not release another', async () => {
+    it('a new hold protects messages at once, and does not release a lost hold', async () => {
       const [manager, ben] = [createManager(), (await fixture.signUp('ben')).user.userId];
       const accept = await rollBack();
       await hold(ana);
-      assert.equal(await manager.sync(), false);
+      assert.equal(await manager.sync(), true);
       await hold(ben);
       await accept();
       assert.equal(await manager.sync(), true);
-      assert.deepEqual(sent, [2]);
+      assert.deepEqual(sent, ['merge 1', 'replace 2']);
     });
 
     it('a hold that is added again protects its files at once', async () => {
@@ -284,7 +285,7 @@ describe('unreferenced files (R033)', () => {
       assert.equal(await createManager(2).sync(), true);
       await accept();
       await createManager(2).sync();
-      assert.deepEqual(sent, [1, 1, 1]);
+      assert.deepEqual(sent, ['replace 1', 'merge 1', 'replace 1']);
     });
 
     it('an erasure waits where a hold would stop it', async () => {

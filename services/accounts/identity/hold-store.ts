@@ -36,11 +36,12 @@ export interface HoldStore {
   getHeldIds(log: LogState): Promise<HeldIds>;
   /**
    * Sends the holds to the shards that are out of date. Only one node does this at a time, so that an older list never
-   * overwrites a newer one. `tell` returns whether the shard accepted the list.
+   * overwrites a newer one. `send` returns whether the shard accepted the list. Until a database rollback is accepted,
+   * `merges` is true, because a shard may have holds that the database has lost.
    */
   syncShards(
     log: LogState,
-    send: (shard: number, held: Uint8Array) => Promise<boolean>,
+    send: (shard: number, held: Uint8Array, merges: boolean) => Promise<boolean>,
   ): Promise<void>;
   /** Puts a hold on the files that these users sent or that appear in these conversations, and releases the hold on all other files. */
   holdFiles(users: readonly string[], conversations: readonly string[]): Promise<void>;

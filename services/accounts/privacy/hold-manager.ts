@@ -21,7 +21,7 @@ interface HoldManagerOptions {
   readonly epoch: number;
   readonly shards: ShardCount;
   /** Writes the current holds to a shard's log. Returns false if the shard cannot accept them right now. */
-  readonly writeHolds: (shard: number, held: Uint8Array) => Promise<boolean>;
+  readonly writeHolds: (shard: number, held: Uint8Array, merges: boolean) => Promise<boolean>;
   /** Fires if this server has ever had a legal hold. */
   readonly whenUsed: WorkTrigger;
   readonly clock: Clock;

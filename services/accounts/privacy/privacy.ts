@@ -63,7 +63,7 @@ export class Privacy implements PrivacyOperations {
       store: holds,
       whenUsed: probe.whenExists('(select from holds union all select from hold_shards) as used'),
       epoch: options.cluster.epoch,
-      writeHolds: (shard, held) => this.#sendHolds(shard, held),
+      writeHolds: (shard, held, merges) => this.#sendHolds(shard, held, merges),
     });
     this.jobs = [eraser, this.#holds];
   }
@@ -92,13 +92,14 @@ export class Privacy implements PrivacyOperations {
     return !(await this.#options.broker.propose(encodeCommand(change))).replayed;
   }
 
-  async #sendHolds(shard: number, held: Uint8Array): Promise<boolean> {
+  async #sendHolds(shard: number, held: Uint8Array, merges: boolean): Promise<boolean> {
     const key = getSettingsKey(shard);
+    const level = merges ? FEATURE_LEVEL.mergedHolds : FEATURE_LEVEL.kept;
     try {
-      await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
+      await this.#options.broker.requireLevel(key, level);
       const kind = COMMAND_KIND.holds;
       await this.#options.broker.propose(
-        encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }),
+        encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held, merges }),
       );
       return true;
     } catch (thrown) {

@@ -80,7 +80,7 @@ export class PgHolds implements HoldStore {
 
   async syncShards(
     log: LogState,
-    notify: (shard: number, held: Uint8Array) => Promise<boolean>,
+    notify: (shard: number, held: Uint8Array, merges: boolean) => Promise<boolean>,
   ): Promise<void> {
     await runShortTransaction(this.#database, async (session) => {
       await session.run('select pg_advisory_xact_lock($1)', [NOTIFY_LOCK]);
@@ -88,9 +88,8 @@ export class PgHolds implements HoldStore {
         (await session.run(`select where ${HAS_UNACCEPTED_ROLLBACK}`)).length > 0;
       const shardRows = await session.run(SHARD_DIGESTS);
       const { held, behind } = toHeldIds(await session.run(IDS), shardRows, log);
-      const due = behind.filter((shard) => !isRolledBack || isNewLog(shard, shardRows, log));
-      const took = await Promise.all(due.map((shard) => notify(shard, held)));
-      for (const shard of due.filter((_, i) => took[i]))
+      const took = await Promise.all(behind.map((shard) => notify(shard, held, isRolledBack)));
+      for (const shard of behind.filter((_, i) => took[i]))
         await session.run(
           `insert into hold_shards (shard, digest) values ($1, $2)
               on conflict (shard) do update set digest = excluded.digest`,
@@ -141,14 +140,6 @@ export function toHeldIds(
     return !isSame || readDigestEpoch(last) < epoch;
   });
   return { held, behind };
-}
-
-/** Returns true if the shard was added or restored. Any other shard may have holds that the database has lost. */
-function isNewLog(shard: number, shardRows: readonly Row[], { epoch }: LogState): boolean {
-  const row = shardRows.find((one) => Number(one['shard']) === shard);
-  return row === undefined
-    ? shardRows.length > 0
-    : readDigestEpoch(readBytes(row, 'digest')) < epoch;
 }
 
 const HASH_BYTES = 32;
