@@ -174,7 +174,10 @@ describe('a backup store', () => {
   it('belongs to a single server', async () => {
     await opened().claim('one');
     await opened().claim('one');
-    await assert.rejects(opened().claim('two'), /holds the backups of another server/);
+    await assert.rejects(
+      opened().claim('two'),
+      /holds the backups of another server.*delete backups\.json/,
+    );
     await opened().claim('one', true);
     rmSync(join(directory, 'backups.json'));
     await assert.rejects(opened().claim('one', true), /check that the right disk is mounted/);

@@ -117,9 +117,13 @@ export class BackupStore {
       await this.storage.write(OWNER_FILE, Buffer.from(`${JSON.stringify(file)}\n`));
       return this.storage.settle();
     }
+    const advice =
+      clusterId === undefined
+        ? ''
+        : `. If the backups belong to this server, delete ${OWNER_FILE} there`;
     throw new ParleyError(
       'BAD_FIELD',
-      `${this.label} holds the backups of another server: use a separate folder`,
+      `${this.label} holds the backups of another server: use a separate folder${advice}`,
     );
   }
 
