@@ -131,13 +131,14 @@ describe('resending', () => {
       frame.commit === undefined && frame.rows === undefined && frame.token === undefined
         ? [frame]
         : [];
-    const timeline = ana.client.direct(BO).timeline();
     const ref = ana.client.direct(BO).send(textContent('ghost'));
     await ana.host.advance(50);
     fixture.server.isUp = false;
     fixture.server.cut();
     await ana.host.advance(25 * 3600_000);
     assert.equal(ref.state.get().is, 'FAILED');
+    // A timeline that was open earlier would have fetched the row.
+    const timeline = ana.client.direct(BO).timeline();
     fixture.server.onFrame = (frame) => [frame];
     fixture.server.isUp = true;
     ana.host.emitSignal('online');

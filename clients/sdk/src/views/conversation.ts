@@ -364,9 +364,8 @@ export class LiveConversation implements Conversation, TimelineOwner {
     }
     this.onReceipts();
     this.info.invalidate();
-    for (const timeline of this.#timelines)
-      if (messages !== undefined && messages.size > 0) timeline.take(messages);
-      else timeline.refresh();
+    // A change without messages, such as a join, can also reveal history that a timeline must load.
+    for (const timeline of this.#timelines) timeline.take(messages ?? new Map());
     // The rows are published first, so that the text never disappears in between.
     for (const message of messages?.values() ?? []) this.#previews.replaceWith(message);
     this.#previews.refreshQuotes(this.#quotes);

@@ -323,6 +323,29 @@ describe('timeline', () => {
     assert.ok(holeKeys.has('hole.30'));
   });
 
+  it('loads the history if the membership arrives after the timeline was opened', async () => {
+    const { fixture, ana } = await setUpHistory(0);
+    const { server } = fixture;
+    const group = server.group(BO, '00000000-0000-4000-8000-000000000001', {
+      name: 'news',
+      members: [],
+    });
+    for (const text of ['one', 'two']) server.postMessage(group, BO, text);
+    const timeline = ana.client.conversation(group.id).timeline();
+    await fixture.advance(300);
+    group.members.set(ANA, {
+      role: 'member',
+      joinSequence: 3,
+      read: 3,
+      delivered: 3,
+      historyFrom: 1,
+    });
+    server.touch(group);
+    server.pushToUser(ANA, { conversations: { items: [group.getResource(ANA)] } });
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['one', 'two']);
+  });
+
   it('loads a quoted message with its reply, even from far back in the history', async () => {
     const { fixture, ana } = await setUpHistory(120);
     fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'as I said', { replyTo: 3 });
