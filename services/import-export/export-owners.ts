@@ -37,8 +37,8 @@ export async function findConversationOwner(
     throw thrown;
   }
   if (details.deleted) return 'deleted';
-  const founders = await findUserOwners(sources, details.founderUserIds);
-  return isApplicationOwned(details, (userId) => founders.has(userId))
+  const founders = await sources.ids.resolveUsers(details.founderUserIds);
+  return isApplicationOwned(details, (userId) => founders.get(userId)?.isAppUser === true)
     ? describeOwner(sources, details.application, details.key)
     : undefined;
 }

@@ -11,6 +11,7 @@ import { openArchive } from './archive.ts';
 import { readText } from '../../platform/system/file-text.ts';
 import { Exports, type ExportSelection } from './exports.ts';
 import type { AccountExport } from './account-export.ts';
+import { findConversationOwner } from './export-owners.ts';
 import { renderExportPage } from './export-html.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
@@ -90,6 +91,21 @@ describe('an export', () => {
     assert.ok((await exports.read(id)).length > 0);
     isActive = false;
     await assert.rejects(exports.read(id), { reason: 'TOKEN_EXPIRED' });
+  });
+
+  it('marks a conversation as the built-in application’s after its creator was erased', async () => {
+    const findOwner = (isAppUser: boolean): Promise<unknown> => {
+      const details = { application: 0, key: '', founderUserIds: ['usr_a'] };
+      const erased = { application: 0, externalId: '', isAppUser };
+      const sources = {
+        broker: { readDetails: async () => details },
+        applications: { get: () => ({ name: 'default', isConfined: true }) },
+        ids: { resolveUsers: async () => new Map([['usr_a', erased]]) },
+      };
+      return findConversationOwner(sources as never, CONVERSATION);
+    };
+    assert.deepEqual(await findOwner(true), { name: 'default', isConfined: true, reference: '' });
+    assert.equal(await findOwner(false), undefined);
   });
 
   it('marks webhooks as bots and guests as gone, so that an import gives neither a sign-in link', async () => {
