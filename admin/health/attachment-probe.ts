@@ -32,7 +32,7 @@ export async function probeAttachments(
   if (recorded.length === ids.size) return {};
   return {
     notes: [
-      `Warning: ${ids.size - recorded.length} of ${ids.size} sampled attachments have no file. Unless their uploaders deleted them, a restore lost them: see "Damage from earlier versions" in docs/operate/troubleshooting.md.`,
+      `Warning: ${ids.size - recorded.length} of ${ids.size} sampled attachments have no file. Unless their uploaders deleted them, a restore lost them: see "Damage from earlier versions" in docs/operate/upgrade-notes.md.`,
     ],
   };
 }

@@ -10,7 +10,7 @@ import { countSkipped } from '../../services/team/channels/skipped-users.ts';
 
 type Queries = Pick<Database, 'query'>;
 
-const GUIDE = '"Damage from earlier versions" in docs/operate/troubleshooting.md';
+const GUIDE = '"Damage from earlier versions" in docs/operate/upgrade-notes.md';
 /** Selects the positions in shards. A row without an epoch can be a plain lease, such as a webhook worker's slot. */
 const SHARD_POSITIONS = {
   'parley_consumers.positions': 'epoch is not null',
