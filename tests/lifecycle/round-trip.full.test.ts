@@ -157,7 +157,10 @@ describe('an export that is imported on a second server', function () {
       if (name.endsWith('.jsonl')) lines += await text(await zip.open(name));
     const page = await text(await zip.open('index.html'));
     zip.close();
-    assert.match(page, /Weitergeleitet von<\/span> cem Ærø 🛶<\/small><\/p><p>The tide is out/);
+    assert.match(
+      page,
+      /Forwarded from<\/span>(<span lang="\w+">[^<]+<\/span>)+ cem Ærø 🛶<\/small><\/p><p>The tide is out/,
+    );
     assert.doesNotMatch(lines, /"(restrictions|followers|unfollowers)"/);
   });
 });
