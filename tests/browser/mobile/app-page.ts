@@ -65,7 +65,7 @@ export class AppPage {
     await this.findButton('Record a voice message').waitFor();
   }
 
-  async signIn(username: string, password = PASSWORD): Promise<void> {
+  async signIn(username: string, password: string = PASSWORD): Promise<void> {
     await this.fill('Username or email address', username);
     await this.fill('Password', password);
     await this.tap('Sign in');
