@@ -133,6 +133,7 @@ export type Messages = {
   storageFailed: string;
   loading: string;
   cancel: string;
+  sizeUnits: string;
   today: string;
   yesterday: string;
   add: string;

@@ -14,7 +14,7 @@ export interface FileProblem {
 }
 
 export function formatSize(bytes: number): string {
-  return isolate(formatBytes(bytes), language);
+  return isolate(formatBytes(bytes, strings.sizeUnits), language);
 }
 
 /** Returns undefined unless a file is the cause. */

@@ -118,7 +118,7 @@ function EmojiItem({ emoji, canDelete }: { emoji: CustomEmoji; canDelete: boolea
     return (
       <li>
         <InlineConfirm
-          question={`${strings.deleteEmoji(text)}?`}
+          question={strings.asQuestion(strings.deleteEmoji(text))}
           follows={strings.deleteEmojiNote}
           yes={strings.delete}
           onCancel={() => setConfirming(false)}

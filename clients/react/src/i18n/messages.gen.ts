@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 649;
+export const MESSAGE_COUNT = 651;
 
 export type Messages = {
   emojiData: string;
@@ -245,6 +245,8 @@ export type Messages = {
   send: string;
   save: string;
   cancel: string;
+  sizeUnits: string;
+  asQuestion: (text: string) => string;
   editing: string;
   replyTo: (name: string) => string;
   replyToYourself: string;

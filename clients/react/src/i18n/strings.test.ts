@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
+import { formatSize } from '../text/file-size.ts';
 import { compileCatalog } from './catalog.ts';
 import { compileLanguage, ENGLISH } from './english.ts';
 import { matchLanguage } from './languages.ts';
@@ -30,6 +31,13 @@ describe('strings', () => {
     assert.equal(strings.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
     assert.equal(strings.added('du', ['Bo']), 'du hast Bo hinzugefügt');
     assert.equal(strings.left(['du']), 'du bist ausgetreten');
+  });
+
+  it('use the language’s question marks and file size units', () => {
+    select('es');
+    assert.equal(strings.asQuestion('Salir del grupo'), '¿Salir del grupo?');
+    select('fr');
+    assert.equal(formatSize(48_000), '48 ko');
   });
 
   it('name the reader in the language of the sentence if a catalog is partial', () => {

@@ -67,7 +67,7 @@ function Thumbnail({ staged }: { staged: StagedFile }): ReactNode {
     );
   return (
     <span className="staged-file" data-ready={ready !== undefined}>
-      <span className="clip">{file.name}</span>
+      <bdi className="clip">{file.name}</bdi>
       <span className="muted">{formatSize(file.size)}</span>
     </span>
   );

@@ -1,8 +1,8 @@
 import { formatBytes } from '@parley/sdk/internal';
 import { isolate } from '../i18n/catalog.ts';
-import { getLanguage } from '../i18n/strings.ts';
+import { getLanguage, strings } from '../i18n/strings.ts';
 
 /** Keeps the number and its unit in order in right-to-left text. */
 export function formatSize(bytes: number): string {
-  return isolate(formatBytes(bytes), getLanguage());
+  return isolate(formatBytes(bytes, strings.sizeUnits), getLanguage());
 }

@@ -19,12 +19,11 @@ export function formatDuration(ms: number): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }
 
-/** Formats a human-readable size, such as 640 B, 48 kB or 2.1 MB. */
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB'];
+/** Formats a human-readable size, such as 640 B, 48 kB or 2.1 MB. `units` has the four names, separated by spaces. */
+export function formatBytes(bytes: number, units: string): string {
   const step = bytes < 1000 ? 0 : Math.min(3, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
   const digits = step > 0 && value < 10 ? 1 : 0;
   const number = value.toLocaleString(undefined, { maximumFractionDigits: digits });
-  return `${number} ${units[step]}`;
+  return `${number} ${units.split(' ')[step]}`;
 }

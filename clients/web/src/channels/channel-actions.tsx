@@ -43,7 +43,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   if (open === 'visibility')
     return (
       <InlineConfirm
-        question={`${visibility}?`}
+        question={strings.asQuestion(visibility)}
         follows={channel ? strings.makePrivateMore : strings.makePublicMore}
         yes={strings.changeVisibility}
         onCancel={close}
@@ -53,7 +53,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   if (open === 'archive')
     return (
       <InlineConfirm
-        question={`${strings.archiveForAll}?`}
+        question={strings.asQuestion(strings.archiveForAll)}
         follows={strings.archiveForAllMore}
         yes={strings.archive}
         onCancel={close}

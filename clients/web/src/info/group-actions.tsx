@@ -99,7 +99,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   };
   return (
     <InlineConfirm
-      question={`${labels.leave}?`}
+      question={strings.asQuestion(labels.leave)}
       follows={channel ? strings.askLeaveChannelMore : follows}
       yes={strings.leave}
       no={strings.stay}

@@ -103,7 +103,7 @@ function ConfirmAction({ what, run, onClose, ...props }: ConfirmActionProps): Re
   if (what === 'remove') {
     return (
       <ConfirmSheet
-        title={`${labels.remove}?`}
+        title={strings.asQuestion(labels.remove)}
         yes={strings.remove}
         runAction={() => run(() => members.remove(props.userId))}
         onClose={onClose}
