@@ -167,6 +167,9 @@ async function confirmShape(
   );
 }
 
+const CHECKLIST =
+  'Removals, bans and deletions after the restored time are undone. Follow "After a restore" in docs/operate/recover-from-a-failure.md.';
+
 function describeNextSteps({ isPart, members }: RestoreResult, { nodeId }: Config): string[] {
   if (isPart)
     return [
@@ -174,8 +177,9 @@ function describeNextSteps({ isPart, members }: RestoreResult, { nodeId }: Confi
       'Alternatively, put the node-<number> folders of all nodes in one directory, and restore only this node from there.',
     ];
   if (members.length <= 1)
-    return ['Start the server. Devices will resync and offer to resend lost messages.'];
+    return [CHECKLIST, 'Start the server. Devices will resync and offer to resend lost messages.'];
   return [
+    CHECKLIST,
     `The members are ${members.map(({ id, address }) => `${id}=${address}`).join()}.`,
     'Start this node, then the others with their settings, the key file and empty data directories.',
     `If a node's list does not name node ${nodeId}, first give it PARLEY_CLUSTER_NODES=${formatNodeList(members, 'broker').join()}`,
