@@ -3,6 +3,7 @@
 // @covers services/team/bots gateways/rest/hooks
 /** Browser tests for bots: commands, buttons and group webhooks. */
 import assert from 'node:assert/strict';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -81,7 +82,7 @@ describe('bots in a browser', () => {
     const { content, event } = await receiveNext();
     assert.deepEqual([content, (event as Json)['kind']], ['/bet heads', 'command']);
     await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
-    assert.equal(await getComposer(page).inputValue(), '');
+    await waitFor(async () => (await getComposer(page).inputValue()) === '', 'an empty composer');
   });
 
   it('offer a command that arrives after the user has started typing it', async () => {
