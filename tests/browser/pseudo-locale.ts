@@ -7,6 +7,7 @@
  */
 import assert from 'node:assert/strict';
 import type { BrowserContext, Page } from 'playwright-core';
+import { LANGUAGES } from '../../core/i18n/languages.ts';
 import { findClipped } from './clipped-text.ts';
 
 interface Inspection {
@@ -18,14 +19,15 @@ interface Inspection {
 declare function reportTyped(text: string): void;
 
 const WORD = /\p{Script=Latin}+\p{Ll}/gu;
-/** The product, the languages' own names, and the output of `Intl`. */
+/** The product and the output of `Intl`. */
 const NOT_IN_CATALOGS =
-  /^(Parley|English|Deutsch|Español|[ap]m|at|[Tt]oday|[Yy]esterday|[Tt]omorrow|(second|minute|hour|day|week|month|year)s?)$/;
+  /^(Parley|[ap]m|at|[Tt]oday|[Yy]esterday|[Tt]omorrow|(second|minute|hour|day|week|month|year)s?)$/;
 const DATE_WORDS = Array.from({ length: 12 }, (_, month) =>
   (['long', 'short'] as const).map((style) =>
     new Date(2024, month).toLocaleDateString('en-GB', { month: style, weekday: style }),
   ),
 ).join();
+const LANGUAGE_NAMES = Object.values(LANGUAGES).map(({ name }) => name);
 
 const installed = new WeakMap<BrowserContext, PseudoLocale>();
 
@@ -36,7 +38,7 @@ export async function checkPseudoLocale(page: Page, screen: string): Promise<voi
 
 export class PseudoLocale {
   readonly #contexts: BrowserContext[] = [];
-  readonly #content = new Set<string>(`${DATE_WORDS} Sep`.match(WORD));
+  readonly #content = new Set<string>(`${DATE_WORDS} Sep ${LANGUAGE_NAMES.join()}`.match(WORD));
   /** These map each text to a screen that shows it. */
   readonly #unmarked = new Map<string, string>();
   readonly #clipped = new Map<string, string>();
