@@ -319,7 +319,7 @@ describe('gateway', () => {
     assert.equal(ann.code, 4000);
     assert.equal(gateway.connectionCount, 1);
     bob.sendFrame({ id: 9, ping: {} });
-    await waitFor(() => String(bob.batches.at(-1)).includes('pong'));
+    await waitFor(() => bob.batches.join('').includes('pong'));
   });
 
   it('applies the HTTP rate limit to sign-ins over a connection (case 57)', async () => {
@@ -495,7 +495,7 @@ describe('gateway', () => {
     assert.equal(running.gateway.connectionCount, 0);
     const calm = await connect(running.identity.person('calm'));
     calm.sendFrame({ id: 9, ping: {} });
-    await waitFor(() => String(calm.batches.at(-1)).includes('pong'));
+    await waitFor(() => calm.batches.join('').includes('pong'));
     const getMetric = (wanted: string): number | undefined =>
       running.gateway.metrics().find(({ name }) => name === wanted)?.value;
     assert.equal(getMetric('parley_gateway_connections'), 1);
