@@ -78,7 +78,7 @@ describe('deliberately faulty components in the simulation', () => {
       assert.fail(`not in ${RUNS_MAX} worlds; seen instead: ${seen.slice(0, 5).join('; ')}`);
     });
 
-  it('a log that appends a send twice is not treated as broken, and nothing appears twice (G5)', async () => {
+  it('a log that appends a send twice is not treated as broken, and nothing appears twice', async () => {
     for (let seed = 1; seed <= 4; seed++) {
       const { violations } = await new Simulation(
         createPowerCutSwarm(seed),
