@@ -14,7 +14,7 @@ export interface SourceUser {
   readonly isGone: boolean;
   /** True if the export only mentions the user, so `isGone` is an assumption. */
   readonly isUndescribed?: boolean;
-  /** True if the account with this username belongs to another person in the export. */
+  /** True if any account with this username belongs to another person. */
   readonly isDistinct?: boolean;
   /** True if the source system restricts this account to certain conversations. */
   readonly isGuest?: boolean;

@@ -15,6 +15,7 @@ import {
   change,
   createWorkspace,
   exportWorkspace,
+  type Workspace,
 } from '../system/later-imports/workspace.ts';
 import { type Json, RestUser } from '../system/rest-user.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -32,20 +33,34 @@ for (const commit of IS_SOAK ? ['aff3c3ec', 'e89b1c86', '7215239b'] : ['311129c1
       const ann = await new RestUser(server.url, 'w-ann').signUp();
       const dan = await new RestUser(server.url, 'w-dan').signUp();
       const workspace = createWorkspace('w');
-      const runImport = async ([, program = '']: Version, ...flags: string[]) => {
+      const importInto = async (
+        given: Workspace,
+        [, program = '']: Version,
+        ...flags: string[]
+      ) => {
         const file = join(server.root, 'export.zip');
-        writeFileSync(file, await createZip(exportWorkspace('slack', workspace)));
+        writeFileSync(file, await createZip(exportWorkspace('slack', given)));
         return promisify(execFile)(process.execPath, [
           ...[join(program, '../../tools/parley.ts'), '--data-dir', server.dataDir],
           ...['import', file, '--existing', 'same', ...flags],
         ]);
       };
+      const runImport = (version: Version, ...flags: string[]) =>
+        importInto(workspace, version, ...flags);
       await runImport(released);
       change(workspace.chats, 'hr', { members: ['ann', 'bob', 'cid', 'dan'] });
       await runImport(released);
+      const reused = createWorkspace('v');
+      await importInto(reused, released, '--source', 'v');
       await server.stop();
       // Version 0.2.0 lacks the commands that remove members.
       await startVersion(server, CURRENT_VERSION, commit === 'aff3c3ec' ? {} : HOLD);
+
+      change(reused.people, 'dan', { state: 'erased' });
+      reused.people.push({ id: 'eve', username: 'dan', state: 'active' });
+      await assert.rejects(importInto(reused, CURRENT_VERSION, '--source', 'v'), {
+        stderr: /v-dan \(usernames that belonged/,
+      });
 
       change(workspace.chats, 'hr', { members: ['ann'] });
       change(workspace.chats, 'trio', { members: ['ann', 'bob'] });

@@ -135,12 +135,18 @@ export async function matchUsers(
     const row = rows.find(({ userId }) => userId === ids[i]);
     const active = row?.kind === 'person' && !row.isSuspended;
     const email = user.email?.trim() ?? '';
+    const namesake = await findMatchingAccount(deps, user);
+    const { userId } = row ?? namesake ?? {};
     matches.push({
       userId: row?.userId ?? '',
       active,
       emailDiffers:
-        active && isEmail(email) && (await deps.claims.hasOtherEmail(row.userId, email)),
-      namesakeUserId: (await findMatchingAccount(deps, user))?.userId ?? '',
+        userId !== undefined && isEmail(email) && (await deps.claims.hasOtherEmail(userId, email)),
+      namesakeUserId: namesake?.userId ?? '',
+      namesakeMayHaveSource:
+        row === undefined &&
+        userId !== undefined &&
+        (await deps.claims.mayHaveSource(userId, source)),
     });
   }
   if (accountsAfter === undefined) return { matches, activeUserIds: [] };

@@ -9,7 +9,11 @@ import { IMPORT_BOT, type SourceUser } from '../contract.ts';
 import { CREATORS_MAX, type AccessOptions, type Differences } from './contract.ts';
 
 const PEOPLE_AT_ONCE = 200;
+/** Several Slack workspaces may have been imported under the default source. */
+const SHARED_SOURCE = 'slack';
 const INACTIVE = 'accounts of people who are deactivated or guests in the export';
+const STILL_DISABLED =
+  'active people whose accounts are disabled or erased here (kept; "parley user enable" enables a disabled one)';
 
 export class AccountPlan {
   readonly #options: AccessOptions;
@@ -23,6 +27,7 @@ export class AccountPlan {
   readonly #merged = new Set<string>();
   /** By user ID, whether the earlier import gave the user the role of a guest. */
   readonly #wasGuest = new Map<string, boolean>();
+  #isLater: Promise<boolean> | undefined;
 
   constructor(options: AccessOptions, differences: Differences) {
     this.#options = options;
@@ -42,11 +47,37 @@ export class AccountPlan {
     const created = new Set([...this.#matches.values()].map(({ userId }) => userId));
     for (const [key, person] of history.people) {
       const { userId = '', namesakeUserId = '' } = this.#matches.get(key) ?? {};
-      // The person has taken over the former username of someone else in the export.
-      if (userId === '' && namesakeUserId !== '' && created.has(namesakeUserId))
+      // Someone else in the export may have had the username, or may get it as the closest valid one.
+      const isNew = userId === '' && (namesakeUserId === '' || created.has(namesakeUserId));
+      if (isNew || (await this.#replacesOmittedPerson(person)))
         history.people.set(key, { ...person, isDistinct: true });
       else this.#people.set(userId || namesakeUserId, person);
     }
+  }
+
+  /** The namesake may be the same person with a new ID, so only the operator can allow a merge. */
+  async #replacesOmittedPerson({ key, username }: SourceUser): Promise<boolean> {
+    const { history, source } = this.#options;
+    const match = this.#matches.get(key);
+    if (history.hasNamesAsKeys || match?.namesakeMayHaveSource !== true) return false;
+    if (!hasImportedId(match.namesakeUserId)) return false;
+    if (source === SHARED_SOURCE && !match.emailDiffers) return false;
+    if (!(await (this.#isLater ??= this.#findEarlierImport()))) return false;
+    const what = 'usernames that belonged to someone whom the export no longer describes';
+    return this.getUserId(key) === '' || this.#differences.decide(what, username);
+  }
+
+  /** Returns true if an import has created one of the export's people or groups. */
+  async #findEarlierImport(): Promise<boolean> {
+    const { admin, history, source } = this.#options;
+    if ([...history.people.keys()].some((key) => this.#matches.get(key)?.userId)) return true;
+    for (const [key, { kind, creator }] of history.conversations) {
+      const creatorUserIds = this.listCreators(creator);
+      if (kind !== 'group' || creatorUserIds.length === 0) continue;
+      const { conversationId } = await admin.getImportedGroup({ source, key, creatorUserIds });
+      if (conversationId !== '') return true;
+    }
+    return false;
   }
 
   /** Returns the existing account that the import will use, or '' if it will create one. */
@@ -104,6 +135,8 @@ export class AccountPlan {
     if (![...conversations.values()].some(({ isChannel }) => isChannel)) this.#omitted.clear();
     for (const person of people.values()) {
       const match = this.#matches.get(person.key);
+      if (match?.active === false && match.userId !== '' && this.isActive(person))
+        this.#differences.note(STILL_DISABLED, person.username);
       if (match?.active !== true) continue;
       if (person.isUndescribed === true) this.#omitted.add(match.userId);
       else if (await this.#shouldDisable(person, match)) ids.push(match.userId);
@@ -119,10 +152,10 @@ export class AccountPlan {
     return ids;
   }
 
-  /** Finds omitted people who have no membership. Slack omits nobody, and its workspaces may share the default source. */
+  /** Finds omitted people who have no membership. Slack omits nobody. */
   async #findOmitted(): Promise<void> {
     const { admin, history, source } = this.#options;
-    if (source === 'slack' || history.existingGroups.size === 0) return;
+    if (source === SHARED_SOURCE || history.existingGroups.size === 0) return;
     for (let accountsAfter: string | undefined = ''; accountsAfter !== undefined; ) {
       const page: Plain<pb.MatchImportedPeopleResponse> = await admin.matchImportedPeople({
         source,

@@ -12,7 +12,14 @@ import { createZip, ImportJobClient } from '../import-job-client.ts';
 import { RestUser, type Json } from '../rest-user.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 import { Migration } from './migration.ts';
-import { addNewMessages, change, exportWorkspace, NEW_MS, type Workspace } from './workspace.ts';
+import {
+  addNewMessages,
+  change,
+  exportWorkspace,
+  NEW_MS,
+  type Person,
+  type Workspace,
+} from './workspace.ts';
 
 /** Ann stays active and in every chat, so that the test can tell narrowing from a failed import. */
 function mutate(workspace: Workspace, seed: number, steps: number): void {
@@ -193,6 +200,104 @@ describe('a later import', () => {
     await assert.rejects(migration.run(), /eve \(active accounts of people whom/);
     await migration.run({ unclearAccess: 'remove' });
     assert.equal((await migration.read('eve')).size, 0);
+  });
+
+  describe('when someone takes the username of an erased person', () => {
+    const REUSED = /w\d+-dan \(usernames that belonged to/;
+
+    function replaceDan({ people, chats }: Workspace, fields: Partial<Person> = {}): void {
+      change(people, 'dan', { state: 'erased' });
+      people.push({ id: 'eve', username: 'dan', state: 'active', ...fields });
+      change(chats, 'hr', { members: ['ann', 'bob', 'cid', 'eve'] });
+    }
+
+    for (const format of ['slack', 'parley'] as const)
+      it(`stops, and can separate the two even after an interruption (${format})`, async () => {
+        const { migration, sees } = await startTrial(format);
+        replaceDan(migration.workspace);
+        await assert.rejects(migration.run(), REUSED);
+        await assert.rejects(
+          migration.run({ unclearAccess: 'remove', writesMax: 1 }),
+          /interrupted/,
+        );
+        await migration.run({ unclearAccess: 'remove' });
+        assert.equal((await migration.read('dan')).size, 0);
+        assert.deepEqual(
+          [await sees('eve', 'new-hr'), await sees('eve', 'old-pair')],
+          [true, false],
+        );
+        await migration.run();
+      });
+
+    it('gives them the account if the operator keeps it', async () => {
+      const { migration, sees } = await startTrial('parley');
+      replaceDan(migration.workspace);
+      await migration.run({ unclearAccess: 'keep' });
+      assert.deepEqual([await sees('dan', 'new-hr'), await sees('dan', 'old-pair')], [true, true]);
+    });
+
+    it('stops if the other people had accounts before the first import', async () => {
+      const migration = new Migration(server, 'parley');
+      for (const id of ['ann', 'bob', 'cid'])
+        await new RestUser(server.url, `${migration.workspace.prefix}-${id}`).signUp();
+      await migration.run();
+      replaceDan(migration.workspace);
+      await assert.rejects(migration.run(), REUSED);
+    });
+
+    for (const [existing, state] of [
+      ['new', 'active'],
+      ['same', 'deactivated'],
+    ] as const)
+      it(`asks about the erased person’s account without a merge (${existing}, ${state})`, async () => {
+        const { migration } = await startTrial('parley');
+        replaceDan(migration.workspace, { state });
+        await assert.rejects(migration.run({ existing }), /w\d+-dan \(active accounts of people/);
+      });
+
+    // The console's test also uses the default source.
+    const other = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off', PARLEY_SHARDS: '1' } });
+    after(() => other.remove());
+
+    it('stops only for another email address under Slack’s default source', async () => {
+      await other.start({}, 120_000);
+      const migration = new Migration(other, 'slack');
+      const { people } = migration.workspace;
+      change(people, 'dan', { email: 'dan@example.org' });
+      await migration.run({ source: 'slack' });
+      replaceDan(migration.workspace, { email: 'eve@example.org' });
+      await assert.rejects(migration.run({ source: 'slack' }), REUSED);
+      change(people, 'eve', { email: 'dan@example.org' });
+      await migration.run({ source: 'slack' });
+    });
+
+    it('still merges the accounts of another source, each time', async () => {
+      const { migration, sees, prefix } = await startTrial('parley');
+      const source = `parley ${prefix} other`;
+      await migration.run({ source });
+      await migration.run({ source });
+      assert.ok(await sees('dan', 'new-pair'));
+    });
+  });
+
+  for (const format of HISTORY_KINDS)
+    it(`does not merge a person with an account that the same import created (${format})`, async () => {
+      const migration = new Migration(server, format);
+      change(migration.workspace.people, 'bob', { username: 'dán' });
+      for (let run = 0; run < 2; run++) {
+        await migration.run();
+        const [bob, dan] = [await migration.read('bob'), await migration.read('dan')];
+        assert.deepEqual([bob.has('old-hr'), bob.has('old-pair')], [true, false]);
+        assert.deepEqual([dan.has('old-hr'), dan.has('old-pair')], [false, true]);
+      }
+    });
+
+  it('reports an active person whose account stays disabled', async () => {
+    const migration = new Migration(server, 'parley');
+    change(migration.workspace.people, 'bob', { state: 'deactivated' });
+    await migration.run();
+    change(migration.workspace.people, 'bob', { state: 'active' });
+    assert.match(await migration.run(), /disabled or erased here.*: w\d+-bob$/m);
   });
 
   it('stops for a deactivated admin, a missing member list and an older export', async () => {

@@ -17,6 +17,8 @@ import { createWorkspace, exportWorkspace, type Workspace } from './workspace.ts
 interface RunOptions {
   readonly unclearAccess?: 'keep' | 'remove';
   readonly enableGuests?: boolean;
+  readonly existing?: 'same' | 'new';
+  readonly source?: string;
   /** Interrupts the import after this many writes. */
   readonly writesMax?: number;
 }
@@ -46,20 +48,27 @@ export class Migration {
     return withAdmin(loadSettingsWithFlags(['--data-dir', this.#server.dataDir]), work);
   }
 
-  /** Imports the workspace with `--existing same`, signs in its new users, and returns the report's text. */
-  async run({ writesMax = Infinity, ...choices }: RunOptions = {}): Promise<string> {
+  /** Imports the workspace (by default with `--existing same`), signs in its new active users, and returns the report's text. */
+  async run({
+    writesMax = Infinity,
+    existing = 'same',
+    ...choices
+  }: RunOptions = {}): Promise<string> {
     const archive = createMemoryArchive(exportWorkspace(this.#format, this.workspace));
     const { history } = await readHistory(archive, this.#format, new ImportReport());
-    const source = `${this.#format} ${this.workspace.prefix}`;
+    const source = choices.source ?? `${this.#format} ${this.workspace.prefix}`;
     await this.callAdmin(async (calls) => {
       const admin = this.#watch(calls, writesMax);
       const options = { ...choices, archive, history, source, pause };
       const users = await new Importer({
-        ...{ ...options, port: admin, existing: 'same', onProgress: () => undefined },
-        prepare: () => narrowAccess({ ...options, admin, isMerged: () => true }),
+        ...{ ...options, port: admin, existing, onProgress: () => undefined },
+        prepare: () => narrowAccess({ ...options, admin, isMerged: () => existing === 'same' }),
       }).run();
       for (const { userId, username, displayName: person } of users)
-        if (!this.#accounts.has(userId))
+        if (
+          !this.#accounts.has(userId) &&
+          (await calls.getUser({ user: userId })).disableTimeMs === 0
+        )
           this.#accounts.set(userId, { person, user: await this.signIn(calls, username) });
     }).finally(() => history.spool.close());
     return history.report.entries.map(({ what, places }) => `${what}: ${places.join()}`).join('\n');

@@ -1272,6 +1272,7 @@ export type ImportedMatch = {
   readonly active?: boolean;
   readonly emailDiffers?: boolean;
   readonly namesakeUserId?: string;
+  readonly namesakeMayHaveSource?: boolean;
 };
 
 export type ImportedGroupMember = {

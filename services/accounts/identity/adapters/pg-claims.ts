@@ -158,6 +158,12 @@ const LIST_BY_SOURCE: Statement = {
     order by user_id limit $3`,
   isRead: true,
 };
+/** Imports by earlier releases did not record their source. */
+const MAY_HAVE_SOURCE: Statement = {
+  name: 'claims_may_have_source',
+  text: 'select 1 where not exists (select from account_claims where user_id = $1 and source_hash <> sha256($2))',
+  isRead: true,
+};
 const OLDEST_CODES = `select code_hash from signup_codes join target using (user_id, is_mailed)
   where mail_due_at is null order by created_at desc offset ${CODES_MAX - 1}`;
 const ADD_CODE: Statement = {
@@ -243,6 +249,12 @@ export class PgClaims {
   async listBySource(source: string, after: UserId | undefined, limit: number): Promise<UserId[]> {
     const values = [Buffer.from(source), toOptionalUuid(after), limit];
     return (await this.#database.query(LIST_BY_SOURCE, values)).map((row) => readUserId(row));
+  }
+
+  /** Returns false only if the account is known to come from another source. */
+  async mayHaveSource(userId: UserId, source: string): Promise<boolean> {
+    const values = [toUuid('usr', userId), Buffer.from(source)];
+    return (await this.#database.query(MAY_HAVE_SOURCE, values)).length > 0;
   }
 
   async hasOtherEmail(userId: UserId, email: string): Promise<boolean> {
