@@ -135,6 +135,8 @@ export class GroupService implements GroupHandlers {
     const journal = this.#options.broker.journal;
     if (after === undefined) {
       const changed = await journal.readChanges(shard, through);
+      // The stored state has the changes that the journal no longer has.
+      if (changed.trimmed) return [[], shardStartCursor(shard)];
       const next = changed.hasMore
         ? { shard, through: changed.through, after }
         : shardStartCursor(shard + 1);

@@ -1,10 +1,11 @@
 /** Handles requests from operators and users to import and export conversations on a node. */
 import { ParleyError } from '../../core/errors.ts';
-import { parseId, type DeviceId, type SessionId, splitRawIds } from '../../core/ids.ts';
+import { parseId, type DeviceId, type SessionId } from '../../core/ids.ts';
 import { hex } from '../../core/bytes.ts';
 import { countShards } from '../../core/shard-count.ts';
 import type { AuditLog, AuditStore } from '../accounts/audit/contract.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { scanConversations } from '../../platform/journal/scan-conversations.ts';
 import type { Caller } from '../accounts/identity/contract.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';
 import { parseUserId } from '../accounts/identity/new-ids.ts';
@@ -230,19 +231,7 @@ export class History implements HistoryHandlers, ExportCalls {
           'the shards were split while conversations were being listed: run the command again',
         );
       const seen = new Set<string>();
-      let position = Infinity;
-      let after: Uint8Array = new Uint8Array(0);
-      for (let last: Uint8Array | undefined = after; last !== undefined; after = last ?? after) {
-        const { conversations, through } = await journal.stored(shard, after);
-        position = Math.min(position, through);
-        yield* filterUnseen(conversations, seen);
-        last = splitRawIds(conversations).at(-1);
-      }
-      for (let hasMore = true; hasMore; ) {
-        const changed = await journal.readChanges(shard, position);
-        yield* filterUnseen(changed.conversations, seen);
-        ({ through: position, hasMore } = changed);
-      }
+      for await (const page of scanConversations(journal, shard)) yield* filterUnseen(page, seen);
     }
   }
 }
@@ -261,8 +250,8 @@ function markDisabled(
   };
 }
 
-function* filterUnseen(bytes: Uint8Array, seen: Set<string>): Generator<Uint8Array> {
-  for (const id of splitRawIds(bytes)) {
+function* filterUnseen(ids: readonly Uint8Array[], seen: Set<string>): Generator<Uint8Array> {
+  for (const id of ids) {
     const name = hex(id);
     if (!seen.has(name)) yield id;
     seen.add(name);

@@ -1,14 +1,14 @@
 /** Reads the applications' conversations from the broker. */
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
-import { EMPTY } from '../../../core/bytes.ts';
 import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
-import { ParleyError, ignoreReason } from '../../../core/errors.ts';
-import { splitRawIds, type UserId } from '../../../core/ids.ts';
+import { ignoreReason } from '../../../core/errors.ts';
+import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Journal } from '../../../platform/journal/contract.ts';
+import { scanConversations } from '../../../platform/journal/scan-conversations.ts';
 import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
 import type { ConversationEntry } from './contract.ts';
 import { listConversationTerms } from './terms.ts';
@@ -63,38 +63,12 @@ export class ConversationSource {
     invariant(application !== BUILT_IN, 'queries.application-named');
     // A split adds shards at the end, so the loop still reaches the conversations that moved.
     for (let shard = 0; shard < countShards(this.#options.shards); shard++)
-      for await (const ids of this.#scanShard(shard))
-        for await (const batch of this.#load(splitRawIds(ids))) {
+      for await (const ids of scanConversations(this.journal, shard))
+        for await (const batch of this.#load(ids)) {
           const own = batch.filter(({ details }) => details?.application === application);
           // An empty batch shows the caller that the scan is making progress.
           yield own.map(({ id }) => id);
         }
-  }
-
-  /** Yields the stored conversations, and then those that the shard had not flushed. */
-  async *#scanShard(shard: number): AsyncGenerator<Uint8Array> {
-    let position = Infinity;
-    for (let after: Uint8Array | undefined = EMPTY; after !== undefined; ) {
-      const { conversations, through } = await this.journal.stored(shard, after);
-      position = Math.min(position, through);
-      after = splitRawIds(conversations).at(-1);
-      yield conversations;
-    }
-    for (;;) {
-      const { conversations, through, trimmed, hasMore } = await this.journal.readChanges(
-        shard,
-        position,
-      );
-      if (trimmed)
-        throw new ParleyError(
-          'SHARD_UNAVAILABLE',
-          'the journal was trimmed during the scan: try again',
-          { shard },
-        );
-      yield conversations;
-      if (!hasMore) return;
-      position = through;
-    }
   }
 
   async *#load(ids: readonly Uint8Array[]): AsyncGenerator<readonly Loaded[]> {

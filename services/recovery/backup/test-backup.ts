@@ -12,6 +12,7 @@ import { ParleyError, toParleyError, TRANSIENT_REASONS } from '../../../core/err
 import { encodeId, splitRawIds } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { listShardBatches } from '../../../core/shard-count.ts';
+import { scanConversations } from '../../../platform/journal/scan-conversations.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ConversationSumsSchema } from '../../../proto/gen/parley/admin/v1/backup_pb.ts';
 import { verifyArchive } from './archived-history.ts';
@@ -243,18 +244,8 @@ class Comparison {
 
   async #listRestored(shard: number): Promise<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
-    const journal = this.#store.broker.journal;
-    const add = (ids: readonly Uint8Array[]): void => {
+    for await (const ids of scanConversations(this.#store.broker.journal, shard))
       for (const id of ids) found.set(hex(id), id);
-    };
-    const first = await journal.stored(shard, new Uint8Array(0));
-    for (let page = first; page.conversations.length > 0; ) {
-      const ids = splitRawIds(page.conversations);
-      add(ids);
-      page = await journal.stored(shard, ids.at(-1) ?? new Uint8Array(0));
-    }
-    // Conversations created shortly before the backup appear only in the log.
-    add(splitRawIds((await journal.readChanges(shard, first.through)).conversations));
     return found;
   }
 
