@@ -52,8 +52,10 @@ for (const [event, trims] of [
 ] as const)
   describe(`a listing of a shard that is interrupted by ${event}`, () => {
     it('finds the conversation for an export', async () => {
-      const pages = await Array.fromAsync(scanConversations(await createJournal(trims), SHARD));
-      assert.deepEqual(pages.flat().map(hex), [hex(DIRECT)]);
+      const found: string[] = [];
+      for await (const page of scanConversations(await createJournal(trims), SHARD))
+        found.push(...page.map(hex));
+      assert.deepEqual(found, [hex(DIRECT)]);
     });
 
     it('finds the conversation of a message ID', async () => {

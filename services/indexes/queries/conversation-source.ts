@@ -1,7 +1,7 @@
 /** Reads the applications' conversations from the broker. */
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
-import { ignoreReason } from '../../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
