@@ -5,7 +5,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
-import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
+import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
@@ -153,9 +153,13 @@ function noResponseError(error: ServiceError | null): ParleyError {
       'PROTOCOL_UNSUPPORTED',
       'the running server is a different version and does not support this command: restart it',
     );
+  const cause =
+    error?.code === status.DEADLINE_EXCEEDED
+      ? `the server did not respond within ${CALL_MS / 1000} seconds`
+      : "the server's response was interrupted";
   return wrapError(
     'BACKEND_UNAVAILABLE',
-    "the server's response was interrupted, so the outcome is unknown: check the result, then try again",
+    `${cause}, so the outcome is unknown: check the result, then try again`,
     error,
   );
 }
