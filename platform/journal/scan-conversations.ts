@@ -13,7 +13,7 @@ export async function* scanConversations(
   for (;;) {
     const { conversations, through, trimmed, hasMore } = await journal.readChanges(shard, position);
     if (trimmed) {
-      // A shard's first flush has this effect too, because its journal starts after the leading entries.
+      // A position from before the shard's first flush also appears trimmed, because the journal starts later.
       const later = yield* scanStored(journal, shard);
       if (later <= position)
         throw new ParleyError(

@@ -16,6 +16,8 @@ export interface SourceUser {
   readonly isUndescribed?: boolean;
   /** True if any account with this username belongs to another person. */
   readonly isDistinct?: boolean;
+  /** True if the admin who started the import chose this person as themselves. */
+  readonly isOperator?: boolean;
   /** True if the source system restricts this account to certain conversations. */
   readonly isGuest?: boolean;
   /** Unverified. It is used only for the user's invitation. */

@@ -32,14 +32,17 @@ for (const commit of IS_SOAK ? ['aff3c3ec', 'e89b1c86', '7215239b'] : ['311129c1
       await startVersion(server, released);
       const ann = await new RestUser(server.url, 'w-ann').signUp();
       const dan = await new RestUser(server.url, 'w-dan').signUp();
-      const workspace = createWorkspace('w');
+      const [workspace, reused] = [createWorkspace('w'), createWorkspace('v')];
       const importInto = async (
         given: Workspace,
         [, program = '']: Version,
         ...flags: string[]
       ) => {
         const file = join(server.root, 'export.zip');
-        writeFileSync(file, await createZip(exportWorkspace('slack', given)));
+        writeFileSync(
+          file,
+          await createZip(exportWorkspace(given === reused ? 'parley' : 'slack', given)),
+        );
         return promisify(execFile)(process.execPath, [
           ...[join(program, '../../tools/parley.ts'), '--data-dir', server.dataDir],
           ...['import', file, '--existing', 'same', ...flags],
@@ -50,16 +53,18 @@ for (const commit of IS_SOAK ? ['aff3c3ec', 'e89b1c86', '7215239b'] : ['311129c1
       await runImport(released);
       change(workspace.chats, 'hr', { members: ['ann', 'bob', 'cid', 'dan'] });
       await runImport(released);
-      const reused = createWorkspace('v');
       await importInto(reused, released, '--source', 'v');
       await server.stop();
       // Version 0.2.0 lacks the commands that remove members.
       await startVersion(server, CURRENT_VERSION, commit === 'aff3c3ec' ? {} : HOLD);
 
+      // A second Slack workspace, whose people have the accounts that the release created.
+      for (let run = 0; run < 2; run++)
+        await importInto(createWorkspace('v'), CURRENT_VERSION, '--source', 'second');
       change(reused.people, 'dan', { state: 'erased' });
       reused.people.push({ id: 'eve', username: 'dan', state: 'active' });
       await assert.rejects(importInto(reused, CURRENT_VERSION, '--source', 'v'), {
-        stderr: /v-dan \(usernames that belonged/,
+        stderr: /v-dan \(people with the username/,
       });
 
       change(workspace.chats, 'hr', { members: ['ann'] });

@@ -136,17 +136,14 @@ export async function matchUsers(
     const active = row?.kind === 'person' && !row.isSuspended;
     const email = user.email?.trim() ?? '';
     const namesake = await findMatchingAccount(deps, user);
-    const { userId } = row ?? namesake ?? {};
     matches.push({
       userId: row?.userId ?? '',
       active,
       emailDiffers:
-        userId !== undefined && isEmail(email) && (await deps.claims.hasOtherEmail(userId, email)),
+        active && isEmail(email) && (await deps.claims.hasOtherEmail(row.userId, email)),
       namesakeUserId: namesake?.userId ?? '',
-      namesakeMayHaveSource:
-        row === undefined &&
-        userId !== undefined &&
-        (await deps.claims.mayHaveSource(userId, source)),
+      namesakeSource:
+        namesake && !row ? await deps.claims.compareSource(namesake.userId, source) : '',
     });
   }
   if (accountsAfter === undefined) return { matches, activeUserIds: [] };

@@ -9,11 +9,11 @@ import { IMPORT_BOT, type SourceUser } from '../contract.ts';
 import { CREATORS_MAX, type AccessOptions, type Differences } from './contract.ts';
 
 const PEOPLE_AT_ONCE = 200;
-/** Several Slack workspaces may have been imported under the default source. */
-const SHARED_SOURCE = 'slack';
 const INACTIVE = 'accounts of people who are deactivated or guests in the export';
 const STILL_DISABLED =
-  'active people whose accounts are disabled or erased here (kept; "parley user enable" enables a disabled one)';
+  'active people whose accounts are disabled or erased here (to enable a disabled account, run "parley user enable")';
+const REUSED =
+  'people with the username of an imported account that matches nobody in the export, and whom "keep" gives that account and its DMs';
 
 export class AccountPlan {
   readonly #options: AccessOptions;
@@ -56,15 +56,17 @@ export class AccountPlan {
   }
 
   /** The namesake may be the same person with a new ID, so only the operator can allow a merge. */
-  async #replacesOmittedPerson({ key, username }: SourceUser): Promise<boolean> {
+  async #replacesOmittedPerson({ key, username, isOperator }: SourceUser): Promise<boolean> {
     const { history, source } = this.#options;
-    const match = this.#matches.get(key);
-    if (history.hasNamesAsKeys || match?.namesakeMayHaveSource !== true) return false;
-    if (!hasImportedId(match.namesakeUserId)) return false;
-    if (source === SHARED_SOURCE && !match.emailDiffers) return false;
-    if (!(await (this.#isLater ??= this.#findEarlierImport()))) return false;
-    const what = 'usernames that belonged to someone whom the export no longer describes';
-    return this.getUserId(key) === '' || this.#differences.decide(what, username);
+    const { userId, namesakeUserId = '', namesakeSource } = this.#matches.get(key) ?? {};
+    if (history.hasNamesAsKeys || isOperator === true || userId !== '') return false;
+    if (namesakeUserId === '' || !hasImportedId(namesakeUserId) || namesakeSource === 'other')
+      return false;
+    // Several workspaces may share an unnamed or unrecorded source, and Slack omits nobody.
+    const isCertain = namesakeSource === 'same' && source.includes(' ');
+    if (!isCertain && (history.isSlack || !(await (this.#isLater ??= this.#findEarlierImport()))))
+      return false;
+    return this.getUserId(key) === '' || this.#differences.decide(REUSED, username);
   }
 
   /** Returns true if an import has created one of the export's people or groups. */
@@ -152,10 +154,10 @@ export class AccountPlan {
     return ids;
   }
 
-  /** Finds omitted people who have no membership. Slack omits nobody. */
+  /** Finds omitted people who have no membership. Slack omits nobody, and its workspaces may share the default source. */
   async #findOmitted(): Promise<void> {
     const { admin, history, source } = this.#options;
-    if (source === SHARED_SOURCE || history.existingGroups.size === 0) return;
+    if (source === 'slack' || history.existingGroups.size === 0) return;
     for (let accountsAfter: string | undefined = ''; accountsAfter !== undefined; ) {
       const page: Plain<pb.MatchImportedPeopleResponse> = await admin.matchImportedPeople({
         source,

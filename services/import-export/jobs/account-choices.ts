@@ -25,7 +25,7 @@ export function applyAccountChoices(
   for (const { key, username } of people.values()) if (confirmed.has(username)) merged.add(key);
   const own = people.get(ownKey);
   if (own !== undefined) {
-    people.set(ownKey, { ...own, username: operator });
+    people.set(ownKey, { ...own, username: operator, isOperator: true });
     merged.add(ownKey);
   }
   const importPeople: ImportPort['importPeople'] = async (request) => {

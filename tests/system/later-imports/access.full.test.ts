@@ -203,7 +203,7 @@ describe('a later import', () => {
   });
 
   describe('when someone takes the username of an erased person', () => {
-    const REUSED = /w\d+-dan \(usernames that belonged to/;
+    const REUSED = /w\d+-dan \(people with the username of/;
 
     function replaceDan({ people, chats }: Workspace, fields: Partial<Person> = {}): void {
       change(people, 'dan', { state: 'erased' });
@@ -236,13 +236,11 @@ describe('a later import', () => {
       assert.deepEqual([await sees('dan', 'new-hr'), await sees('dan', 'old-pair')], [true, true]);
     });
 
-    it('stops if the other people had accounts before the first import', async () => {
-      const migration = new Migration(server, 'parley');
-      for (const id of ['ann', 'bob', 'cid'])
-        await new RestUser(server.url, `${migration.workspace.prefix}-${id}`).signUp();
-      await migration.run();
+    it('gives the account to an admin who chose the new person as themselves', async () => {
+      const { migration, sees } = await startTrial('parley');
       replaceDan(migration.workspace);
-      await assert.rejects(migration.run(), REUSED);
+      await migration.run({ unclearAccess: 'remove', ownKey: 'eve' });
+      assert.ok(await sees('dan', 'new-hr'));
     });
 
     for (const [existing, state] of [
@@ -255,20 +253,29 @@ describe('a later import', () => {
         await assert.rejects(migration.run({ existing }), /w\d+-dan \(active accounts of people/);
       });
 
-    // The console's test also uses the default source.
-    const other = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off', PARLEY_SHARDS: '1' } });
-    after(() => other.remove());
+    describe('without a named source', () => {
+      // The console's test also uses the default source.
+      const other = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off', PARLEY_SHARDS: '1' } });
+      before(() => other.start({}, 120_000));
+      after(() => other.remove());
 
-    it('stops only for another email address under Slack’s default source', async () => {
-      await other.start({}, 120_000);
-      const migration = new Migration(other, 'slack');
-      const { people } = migration.workspace;
-      change(people, 'dan', { email: 'dan@example.org' });
-      await migration.run({ source: 'slack' });
-      replaceDan(migration.workspace, { email: 'eve@example.org' });
-      await assert.rejects(migration.run({ source: 'slack' }), REUSED);
-      change(people, 'eve', { email: 'dan@example.org' });
-      await migration.run({ source: 'slack' });
+      it('merges the people of two Slack workspaces, each time', async () => {
+        const migration = new Migration(other, 'slack');
+        await migration.run({ source: 'slack' });
+        replaceDan(migration.workspace);
+        addNewMessages(migration.workspace);
+        for (let run = 0; run < 2; run++) await migration.run({ source: 'slack' });
+        assert.ok((await migration.read('dan')).has('new-hr'));
+      });
+
+      it('stops in Parley’s format, even if only the groups show the earlier import', async () => {
+        const migration = new Migration(other, 'parley');
+        for (const id of ['ann', 'bob', 'cid'])
+          await new RestUser(other.url, `${migration.workspace.prefix}-${id}`).signUp();
+        await migration.run({ source: 'parley' });
+        replaceDan(migration.workspace);
+        await assert.rejects(migration.run({ source: 'parley' }), REUSED);
+      });
     });
 
     it('still merges the accounts of another source, each time', async () => {

@@ -8,6 +8,7 @@ import { withAdmin } from '../../../server/operator/admin-client.ts';
 import { narrowAccess } from '../../../services/import-export/access/narrow-access.ts';
 import { ImportReport } from '../../../services/import-export/import-report.ts';
 import { Importer } from '../../../services/import-export/importer.ts';
+import { applyAccountChoices } from '../../../services/import-export/jobs/account-choices.ts';
 import { readHistory, type HistoryKind } from '../../../services/import-export/read-history.ts';
 import { createMemoryArchive } from '../../../services/import-export/testing/memory-archive.ts';
 import { RestUser, type Json } from '../rest-user.ts';
@@ -19,6 +20,8 @@ interface RunOptions {
   readonly enableGuests?: boolean;
   readonly existing?: 'same' | 'new';
   readonly source?: string;
+  /** The person whom the admin chooses as themselves. The admin has that person's username. */
+  readonly ownKey?: string;
   /** Interrupts the import after this many writes. */
   readonly writesMax?: number;
 }
@@ -59,6 +62,9 @@ export class Migration {
     const source = choices.source ?? `${this.#format} ${this.workspace.prefix}`;
     await this.callAdmin(async (calls) => {
       const admin = this.#watch(calls, writesMax);
+      const { ownKey = '' } = choices;
+      const operator = history.people.get(ownKey)?.username ?? '';
+      applyAccountChoices(admin, history, { existing, ownKey, operator }, []);
       const options = { ...choices, archive, history, source, pause };
       const users = await new Importer({
         ...{ ...options, port: admin, existing, onProgress: () => undefined },

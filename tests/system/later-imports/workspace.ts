@@ -5,8 +5,6 @@ export interface Person {
   /** Never changes. Only the display name carries it in a Mattermost export. */
   readonly id: string;
   username: string;
-  /** Only in a Slack export. */
-  email?: string;
   state: 'active' | 'guest' | 'deactivated' | 'erased' | 'teamless';
 }
 
@@ -80,8 +78,8 @@ export function exportWorkspace(format: HistoryKind, given: Workspace): Record<s
 function toSlack({ people, chats, hasSecondTeam }: Workspace): Record<string, unknown> {
   const files: Record<string, object[]> = {
     ...(hasSecondTeam && { 'teams/a/users.json': [], 'teams/b/users.json': [] }),
-    'users.json': people.map(({ id, username: name, email, state }) => ({
-      ...{ id, name, real_name: id, ...(email && { profile: { email } }) },
+    'users.json': people.map(({ id, username: name, state }) => ({
+      ...{ id, name, real_name: id },
       ...{ deleted: state === 'deactivated', is_restricted: state === 'guest' },
     })),
   };

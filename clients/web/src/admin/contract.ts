@@ -1272,7 +1272,7 @@ export type ImportedMatch = {
   readonly active?: boolean;
   readonly emailDiffers?: boolean;
   readonly namesakeUserId?: string;
-  readonly namesakeMayHaveSource?: boolean;
+  readonly namesakeSource?: string;
 };
 
 export type ImportedGroupMember = {

@@ -158,10 +158,10 @@ const LIST_BY_SOURCE: Statement = {
     order by user_id limit $3`,
   isRead: true,
 };
-/** Imports by earlier releases did not record their source. */
-const MAY_HAVE_SOURCE: Statement = {
-  name: 'claims_may_have_source',
-  text: 'select 1 where not exists (select from account_claims where user_id = $1 and source_hash <> sha256($2))',
+const COMPARE_SOURCE: Statement = {
+  name: 'claims_compare_source',
+  text: `select case when source_hash = sha256($2) then 'same' else 'other' end as source
+    from account_claims where user_id = $1 and source_hash is not null`,
   isRead: true,
 };
 const OLDEST_CODES = `select code_hash from signup_codes join target using (user_id, is_mailed)
@@ -251,10 +251,11 @@ export class PgClaims {
     return (await this.#database.query(LIST_BY_SOURCE, values)).map((row) => readUserId(row));
   }
 
-  /** Returns false only if the account is known to come from another source. */
-  async mayHaveSource(userId: UserId, source: string): Promise<boolean> {
+  /** Returns `same`, `other`, or '' if no source is recorded, as after an import by an earlier release. */
+  async compareSource(userId: UserId, source: string): Promise<string> {
     const values = [toUuid('usr', userId), Buffer.from(source)];
-    return (await this.#database.query(MAY_HAVE_SOURCE, values)).length > 0;
+    const [row] = await this.#database.query(COMPARE_SOURCE, values);
+    return row === undefined ? '' : readText(row, 'source');
   }
 
   async hasOtherEmail(userId: UserId, email: string): Promise<boolean> {

@@ -50,7 +50,7 @@ export const ListGroupsRequestSchema: GenMessage<ListGroupsRequest> = /*@__PURE_
  */
 export type ListGroupsResponse = Message<"parley.admin.v1.ListGroupsResponse"> & {
   /**
-   * The groups, in no particular order. A group that changes during pagination may appear twice.
+   * The groups, in no particular order. A group may appear more than once.
    *
    * @generated from field: repeated parley.admin.v1.Group groups = 1;
    */
