@@ -8,7 +8,7 @@ import {
   setBackgroundMarking,
 } from '../../platform/system/background-marking.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
-import { LargeHeapWatch, type HeapOwner } from './large-heaps.ts';
+import { getAffordableGrowth, LargeHeapWatch, POLL_MS, type HeapOwner } from './large-heaps.ts';
 
 /** The main thread's young generation can only be limited at launch. package.json and tools/parley.cjs repeat this flag. */
 export const MAIN_HEAP_FLAG = '--max-semi-space-size=8';
@@ -17,7 +17,13 @@ const CONSERVING_PERCENT = 20;
 const UNCHECKED_WARNING =
   'a heap is large, and its garbage collection can delay messages with this Node version: use Node 24';
 /** The flags apply to the whole process, and only the main thread sets them. */
-const growth: { usual?: number; peak?: number | undefined; isConserving?: boolean } = {};
+const growth: {
+  usual?: number;
+  affordable?: number;
+  peak?: number | undefined;
+  isConserving?: boolean;
+  applied?: number;
+} = {};
 let largeHeaps: LargeHeapWatch | undefined;
 
 /** Call before starting threads, because the flag would override their own limits. */
@@ -26,16 +32,28 @@ export function clearMainHeapFlag(): void {
 }
 
 /** Call before starting threads. */
-export function watchHeaps(config: Pick<Config, 'backgroundMarking'>, log: Logger): void {
+export function watchHeaps(
+  config: Pick<Config, 'backgroundMarking' | 'memoryBytes'>,
+  log: Logger,
+): void {
   if (config.backgroundMarking === 'off') return;
   prepareBackgroundMarking();
-  largeHeaps = new LargeHeapWatch(REAL_TIMERS, (isLarge) => {
+  const watch = new LargeHeapWatch(REAL_TIMERS, (isLarge) => {
     setBackgroundMarking(isLarge);
     if (getMarkingState() !== 'unchecked')
       log.info(`background marking ${isLarge ? 'started: a heap is large' : 'stopped'}`);
     else if (isLarge) log.warn(UNCHECKED_WARNING, { node: process.version });
   });
-  largeHeaps.add({ getHeapStatistics });
+  largeHeaps = watch;
+  watch.add({ getHeapStatistics });
+  REAL_TIMERS.every(POLL_MS, () => {
+    // Without background marking, each further collection would be a stall.
+    growth.affordable =
+      getMarkingState() === 'active'
+        ? getAffordableGrowth(watch.getTotalBytes(), config.memoryBytes)
+        : Infinity;
+    applyGrowth();
+  });
 }
 
 /** For a thread that runs until the process exits. */
@@ -56,7 +74,6 @@ export function limitHeapGrowth(percent: number): void {
 
 /** Overrides the usual growth until it is called with undefined. */
 export function setPeakHeapGrowth(percent: number | undefined): void {
-  if (percent === growth.peak) return;
   growth.peak = percent;
   applyGrowth();
 }
@@ -76,7 +93,10 @@ export function conserveHeaps(): () => void {
 }
 
 function applyGrowth(): void {
-  const { usual, peak = usual, isConserving = false } = growth;
-  if (usual !== undefined)
-    setFlagsFromString(`--heap-growing-percent=${isConserving ? CONSERVING_PERCENT : peak}`);
+  const { usual, affordable = Infinity, peak, isConserving = false } = growth;
+  if (usual === undefined) return;
+  const percent = isConserving ? CONSERVING_PERCENT : (peak ?? Math.min(usual, affordable));
+  if (percent === growth.applied) return;
+  growth.applied = percent;
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
 }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { GIB, MIB } from '../../core/units.ts';
 import {
+  getAffordableGrowth,
   LARGE_HEAP_BYTES,
   STEADY_POLLS,
   LargeHeapWatch,
@@ -50,5 +52,29 @@ describe('the watch for large heaps', () => {
     const exited = { getHeapStatistics: () => Promise.reject(new Error('not running')) };
     const reported = await poll(repeat(LARGE_HEAP_BYTES, STEADY_POLLS), blocked, exited);
     assert.deepEqual([reported, asked], [[STEADY_POLLS], 1]);
+  });
+});
+
+describe('the growth of large heaps', () => {
+  it('keeps their garbage within half of the budget, down to a minimum', () => {
+    const growths = [256 * MIB, 512 * MIB, GIB, 8 * GIB].map((bytes) =>
+      getAffordableGrowth(bytes, 512 * MIB),
+    );
+    assert.deepEqual(growths, [100, 50, 25, 25]);
+    assert.equal(getAffordableGrowth(GIB, 2 * GIB), 100);
+  });
+
+  it('depends on all heaps, and not on a dip after a collection', async () => {
+    const time = new VirtualTime();
+    const watch = new LargeHeapWatch(time, () => undefined);
+    const sizes = [300, 100];
+    watch.add({ getHeapStatistics: () => ({ used_heap_size: sizes.shift() ?? 100 }) });
+    watch.add({ getHeapStatistics: () => ({ used_heap_size: 50 }) });
+    const totals: number[] = [];
+    for (let i = 0; i <= STEADY_POLLS; i++) {
+      await time.advance(POLL_MS);
+      totals.push(watch.getTotalBytes());
+    }
+    assert.deepEqual(totals, [350, 350, 350, 150]);
   });
 });

@@ -24,6 +24,16 @@ export const POLL_MS = 5000;
 /** A size counts once it has lasted this many polls, so a brief peak of garbage does not. */
 export const STEADY_POLLS = 3;
 
+/** More frequent collections would cost more CPU time than the memory is worth. */
+const GROWTH_PERCENT_MIN = 25;
+const GROWTH_STEP_PERCENT = 5;
+
+/** The heap growth, in percent, at which the garbage in heaps of this total size fills half of the memory budget. */
+export function getAffordableGrowth(heapBytes: number, memoryBytes: number): number {
+  const steps = Math.round((50 * memoryBytes) / heapBytes / GROWTH_STEP_PERCENT);
+  return Math.max(GROWTH_PERCENT_MIN, steps * GROWTH_STEP_PERCENT);
+}
+
 export class LargeHeapWatch {
   readonly #onChange: (isLarge: boolean) => void;
   readonly #heaps = new Map<HeapOwner, Heap>();
@@ -38,6 +48,11 @@ export class LargeHeapWatch {
 
   add(owner: HeapOwner): void {
     this.#heaps.set(owner, { sizes: Array<number>(STEADY_POLLS).fill(0), isPending: false });
+  }
+
+  /** The sum of each heap's largest recent size. */
+  getTotalBytes(): number {
+    return [...this.#heaps.values()].reduce((sum, { sizes }) => sum + Math.max(...sizes), 0);
   }
 
   async #measure(owner: HeapOwner, heap: Heap): Promise<void> {

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { NOOP_LOGGER } from '../../core/observe.ts';
+import { MIB } from '../../core/units.ts';
 import { getMarkingState, setBackgroundMarking } from '../../platform/system/background-marking.ts';
 import { limitHeapGrowth, watchHeaps } from '../../server/threads/heap-flags.ts';
 
@@ -23,7 +24,7 @@ const TICK_MS = 5;
 
 async function runMainThread(): Promise<void> {
   const [usersPerSecond, collections, busyThreads = 0] = process.argv.slice(2).map(Number);
-  watchHeaps({ backgroundMarking: 'auto' }, NOOP_LOGGER);
+  watchHeaps({ backgroundMarking: 'auto', memoryBytes: 512 * MIB }, NOOP_LOGGER);
   const thread = new Worker(new URL(import.meta.url), {
     workerData: { usersPerSecond, collections },
     resourceLimits: { maxYoungGenerationSizeMb: 48 },
