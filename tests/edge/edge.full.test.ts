@@ -111,6 +111,8 @@ describe('an edge (R188)', () => {
     for (const path of ['/metrics', '//metrics', '/%6detrics']) {
       const text = await (await fetch(edge.url + path)).text();
       assert.match(text, /^parley_edge_upstreams_ready 1$/m);
+      // An alert's `rate` misses the first rejections unless the counter exists before them.
+      assert.match(text, /^parley_edge_rejected_connections_total\{[^}]*limit="files"[^}]*\} 0$/m);
       assert.doesNotMatch(text, /parley_store_/);
     }
   });

@@ -6,19 +6,16 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
+import { installNode } from './node-binary.ts';
 import { getNetworkSettings, assertChatSurvivesKill } from './running-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/**
- * The npm package that provides Node for this platform, and the versions to test: the oldest supported version (for
- * which setup downloads Node 24) and the other release lines.
- */
-const PACKAGE = `node-linux-${process.arch}`;
+/** The oldest supported version (for which setup downloads Node 24), and the other release lines. */
 const VERSIONS = ['20.19.0', '22.19.0', '26'];
 
 describe('npm start in a fresh clone', () => {
@@ -37,7 +34,7 @@ describe('npm start in a fresh clone', () => {
       // npm installs the same packages for every version of Node, so only the first run downloads them.
       execFileSync('git', ['-C', clone, 'clean', '-fdxq', '--exclude=node_modules']);
       const env = {
-        PATH: `${installNode(version)}:${String(process.env['PATH'])}`,
+        PATH: `${installNode(folder, version)}:${String(process.env['PATH'])}`,
         ...getBaseEnv(),
       };
       const [first, second] = await assertChatSurvivesKill({
@@ -52,16 +49,6 @@ describe('npm start in a fresh clone', () => {
       const size = execFileSync('du', ['-sm', 'node_modules'], { cwd: clone, encoding: 'utf8' });
       assert.ok(Number.parseInt(size, 10) < 400, `too many megabytes: ${size}`);
     });
-
-  /** Returns the directory that contains that version's `node`. */
-  function installNode(version: string): string {
-    const home = join(folder, `node-${version}`);
-    execFileSync('mkdir', ['-p', home]);
-    writeFileSync(join(home, 'package.json'), '{"private":true}');
-    const quiet = ['--no-package-lock', '--ignore-scripts', '--loglevel=error'];
-    execFileSync('npm', ['install', ...quiet, `${PACKAGE}@${version}`], { cwd: home });
-    return join(home, 'node_modules', PACKAGE, 'bin');
-  }
 });
 
 function getBaseEnv(): Record<string, string> {
