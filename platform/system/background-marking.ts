@@ -17,8 +17,6 @@ const LARGE_HEAP_FLAGS: Flags = {
   predictable: true,
   // Otherwise, every 64 MiB of surviving buffers starts a full collection, however large the heap is.
   'external-memory-accounted-in-global-limit': true,
-  // Otherwise, each full collection adds half-empty young pages to the old generation, faster than compaction frees them.
-  'page-promotion': false,
 };
 
 /**
