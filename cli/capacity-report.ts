@@ -10,7 +10,7 @@ import { formatApproximate, formatExact, formatPercent, formatSize } from './amo
 import { pluralize, formatTable } from './output.ts';
 
 /** The most that one gateway thread has held within 100 ms (docs/operate/sizing.md). */
-const MEASURED_THREAD_CONNECTIONS = 6000;
+const MEASURED_THREAD_CONNECTIONS = 50_000;
 
 const LIMITS: Readonly<Record<MachineLimit, string>> = {
   gateway: 'the gateway threads (PARLEY_GATEWAY_THREADS)',

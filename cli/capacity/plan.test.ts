@@ -40,7 +40,7 @@ describe('a plan and the sustained benchmark', () => {
       return formatPlan(planCapacity(request), request).includes('past 100 ms');
     };
     assert.deepEqual(
-      [hasWarning(6000, 1), hasWarning(6001, 1), hasWarning(6001, 2)],
+      [hasWarning(50_000, 1), hasWarning(50_001, 1), hasWarning(50_001, 2)],
       [false, true, false],
     );
   });
