@@ -40,6 +40,11 @@ export class RecordWriter {
     this.#stream = stream;
   }
 
+  /** True while the reader has left the kernel's buffer full. */
+  get isBlocked(): boolean {
+    return this.#stream.writableLength > 0;
+  }
+
   write(id: number, type: number, payload: Uint8Array | string): void {
     const length = Buffer.byteLength(payload);
     if (this.#size + HEADER_BYTES + length > this.#batch.length) this.flush();

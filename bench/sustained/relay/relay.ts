@@ -45,7 +45,9 @@ app.ws<State>('/v1/ws', {
   upgrade: (response, request, context) => {
     const id = ++lastId;
     const link = links[id % links.length];
-    if (link === undefined) return void response.writeStatus('503 Service Unavailable').end();
+    // A node's listen backlog is bounded too. Without this bound, every hello would outlast its client's patience.
+    if (link === undefined || link.writer.isBlocked)
+      return void response.writeStatus('503 Service Unavailable').end();
     const protocol = request.getHeader('sec-websocket-protocol');
     const nonce = request.getHeader('sec-websocket-key');
     response.upgrade<State>({ id, link, protocol }, nonce, protocol, '', context);
