@@ -110,6 +110,12 @@ export class ConnectQueue {
     return this.#lanes[0].size + this.#lanes[1].size;
   }
 
+  /** True if an impatient entry has used half of its wait, so a new one is unlikely to start in time. */
+  get isBehind(): boolean {
+    const untilMs = this.#lanes[0].peek()?.untilMs ?? Infinity;
+    return untilMs - this.#options.clock.monotonicMs() <= this.#policy.waitMsMax / 2;
+  }
+
   /** Starts the entry at once if there is room. Calls at most one of `start` and `reject`. */
   add(entry: ConnectEntry): void {
     const nowMs = this.#options.clock.monotonicMs();

@@ -449,7 +449,10 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     const host = this.#host;
     const finish = this.#wrapCallback(done);
     if (queue === undefined) return host.verify(token, this.socket.address, finish);
-    // An invalid token must not take a place in the queue, or a time in its retry schedule.
+    // Checking a signature would double the cost of a rejection, and a storm consists mostly of those.
+    if (!queue.isPatient && host.hellos.isBehind)
+      return finish(host.overload.reject('busy', host.hellos.takeRetryMs()));
+    // An invalid token must not take a place in the queue.
     host.verify(token, this.socket.address, (outcome) => {
       if (this.#isEnded) return;
       if (outcome instanceof ParleyError && outcome.reason !== 'OVERLOADED') return finish(outcome);

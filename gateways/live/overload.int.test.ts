@@ -70,6 +70,31 @@ describe('a gateway with a backlog of connections', () => {
     assert.match(valid.read(), /"retryAfterMs":1000\b/);
   });
 
+  it('rejects the SDK without verifying its token once the queue is a second long', async () => {
+    running = runGateway({}, clock);
+    const { identity, gateway } = running;
+    fillWindow();
+    for (let i = 0; i < 20; i++) sendHello(`early${i}`, ['partialSync']);
+    await setImmediate();
+    const verify = identity.verify.bind(identity);
+    const verified: string[] = [];
+    identity.verify = (...args) => {
+      verified.push(args[0]);
+      return verify(...args);
+    };
+    nowMs += 999;
+    const inTime = sendHello('in-time', ['partialSync']);
+    nowMs += 1;
+    const [late, bot] = [sendHello('late', ['partialSync']), sendHello('bot')];
+    await waitFor(() => late.read() !== '');
+    assert.match(late.read(), /"id":1,"error".*"OVERLOADED".*"retryAfterMs":1000.*closed 4004/);
+    assert.deepEqual(
+      [inTime, late, bot].map(({ token }) => verified.includes(token)),
+      [true, false, true],
+    );
+    assert.ok(gateway.hellos.waitingCount > 0);
+  });
+
   it('verifies a token again after its wait', async () => {
     running = runGateway({}, clock);
     fillWindow();
