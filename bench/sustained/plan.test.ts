@@ -4,8 +4,13 @@ import { divide, getSourceAddress, planProcesses, type PlanOptions } from './pla
 
 const LOW = { files: 19_500, ports: 27_700 };
 const HIGH = { ...LOW, files: 1_000_000 };
+/** Source addresses have their own test. */
+const MANY_PORTS = { ...LOW, ports: 1_000_000 };
 
-function plan(options: Partial<PlanOptions>, limits = LOW): ReturnType<typeof planProcesses> {
+function plan(
+  options: Partial<PlanOptions>,
+  limits = MANY_PORTS,
+): ReturnType<typeof planProcesses> {
   return planProcesses({ users: 50_000, processes: 0, ...options }, limits);
 }
 
@@ -44,10 +49,10 @@ describe('the processes of the sustained benchmark', () => {
   });
 
   it('connect from several addresses only if one has too few ports', () => {
-    assert.equal(getSourceAddress(plan({}), 49_999), undefined);
-    const direct = plan({}, HIGH);
-    const addresses = [0, 11_079, 11_080, 49_999].map((user) => getSourceAddress(direct, user));
-    assert.deepEqual(addresses, ['127.0.0.2', '127.0.0.2', '127.0.0.3', '127.0.0.6']);
+    assert.equal(getSourceAddress(plan({ users: 11_000 }, LOW), 10_999), undefined);
+    assert.equal(getSourceAddress(plan({ users: 11_100 }, LOW), 0), '127.0.0.2');
+    const addresses = [0, 1107, 1108, 49_999].map((user) => getSourceAddress(plan({}, LOW), user));
+    assert.deepEqual(addresses, ['127.0.0.2', '127.0.0.2', '127.0.0.3', '127.0.0.47']);
   });
 
   it('share the users without a remainder', () => {

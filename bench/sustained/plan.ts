@@ -6,6 +6,8 @@ import { COMMUNITY_USERS } from './dataset.ts';
 const GENERATOR_USERS_MAX = 12_500;
 /** Linux finds a free port quickly only while less than half of an address's ports are in use. */
 const PORT_SHARE_MAX = 0.4;
+/** A closed socket keeps its port for a minute, and a user makes several attempts after a restart. */
+const PORTS_PER_USER = 25;
 
 export interface PlanOptions {
   readonly users: number;
@@ -47,8 +49,8 @@ export function planProcesses(options: PlanOptions, { files, ports }: SocketLimi
     generators: Math.min(generators, communities),
     heldBy: holders === 0 ? 'node' : kind,
     holders,
-    ...(users / Math.max(1, holders) > ports && {
-      usersPerAddress: Math.floor(ports * PORT_SHARE_MAX),
+    ...(users / Math.max(1, holders) > ports * PORT_SHARE_MAX && {
+      usersPerAddress: Math.ceil(ports / PORTS_PER_USER),
     }),
   };
 }
