@@ -6,7 +6,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import type { Clock } from '../core/clock.ts';
 import { toParleyError } from '../core/errors.ts';
 import { decodeId, type UserId } from '../core/ids.ts';
-import { truncate } from '../core/text-cleanup.ts';
+import { truncate } from '../core/portable/text/text-cleanup.ts';
 import { toRejection } from '../gateways/grpc/grpc-calls.ts';
 import type { AuditEvent, AuditDetails, AuditLog } from '../services/accounts/audit/contract.ts';
 import { RepeatFilter } from '../services/accounts/audit/repeat-filter.ts';

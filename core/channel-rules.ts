@@ -1,5 +1,5 @@
 /** The defaults of a new channel, and the rule that decides whether two channel names are the same. */
-import { normalizeUnicode } from './normalize-unicode.ts';
+import { normalizeUnicode } from './portable/text/normalize-unicode.ts';
 
 /** These apply whether the channel is created or imported. */
 export const CHANNEL_DEFAULTS = {

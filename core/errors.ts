@@ -3,7 +3,7 @@
  * a stable reason from the shared table (proto/parley/v1/errors.proto). The message is for humans and is never parsed.
  * It never contains message content, tokens or passwords.
  */
-import { REASONS, type Code, type Reason, type ReasonRule } from './reasons.ts';
+import { REASONS, type Code, type Reason, type ReasonRule } from './portable/reasons.ts';
 
 export type { Code, Reason, ReasonRule };
 

@@ -1,5 +1,5 @@
 /** File name normalization. Any name is accepted, and only characters that cannot be stored or displayed are changed. */
-import { isBlank, toSingleLine, truncate } from './text-cleanup.ts';
+import { isBlank, toSingleLine, truncate } from './portable/text/text-cleanup.ts';
 
 /**
  * ext4, APFS and NTFS limit names to 255 bytes, characters or UTF-16 code units. In all three cases, that is at most

@@ -6,6 +6,9 @@
 import { hash, randomBytes } from 'node:crypto';
 import { compareBytes } from './bytes.ts';
 import { ParleyError } from './errors.ts';
+import { decodeId, ID_ALPHABET, ID_BYTES } from './portable/id-format.ts';
+
+export { decodeId, ID_BYTES };
 
 declare const brand: unique symbol;
 type Brand<T, B extends string> = T & { readonly [brand]: B };
@@ -25,19 +28,15 @@ export type ShardId = Brand<number, 'ShardId'>;
 /** Permanently identifies one replica of a shard. A replica whose disk was wiped rejoins under a new ID. 0 = none. */
 export type ReplicaId = Brand<number, 'ReplicaId'>;
 
-export const ID_BYTES = 16;
 export const SLOT_COUNT = 4096;
 export const SEQUENCE_MAX: number = 2 ** 40 - 1;
 
 export type IdPrefix =
   | 'usr' | 'dev' | 'ses' | 'con' | 'cnv' | 'msg' | 'med' | 'inv' | 'whk' | 'evt' | 'opr' | 'req' | 'rpt' | 'ugr'; // biome-ignore format: one line reads best
 
-const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 const UNDERSCORE = 95;
-const DIGIT = new Int8Array(128).fill(-1);
-for (let i = 0; i < ALPHABET.length; i++) DIGIT[ALPHABET.charCodeAt(i)] = i;
 
-const CHARACTER: Buffer = Buffer.from(ALPHABET, 'latin1');
+const CHARACTER: Buffer = Buffer.from(ID_ALPHABET, 'latin1');
 /**
  * A scratch buffer for building ID strings. Building them by concatenation would produce strings that V8 has to flatten
  * when they are read. The buffer does not hold any state between calls.
@@ -87,28 +86,6 @@ function writeFourDigits(out: Buffer, at: number, bits: number): void {
   out[at + 1] = CHARACTER[(bits >>> 10) & 31] ?? 0;
   out[at + 2] = CHARACTER[(bits >>> 5) & 31] ?? 0;
   out[at + 3] = CHARACTER[bits & 31] ?? 0;
-}
-
-/** Decodes an ID to raw bytes. Returns undefined if the text is not a valid ID with this prefix. */
-export function decodeId(prefix: IdPrefix, text: string): Uint8Array | undefined {
-  const start = prefix.length + 1;
-  if (text.length !== start + 26 || text[start - 1] !== '_' || !text.startsWith(prefix))
-    return undefined;
-  const raw = new Uint8Array(ID_BYTES);
-  let buffer = 0;
-  let bits = -2;
-  let at = 0;
-  for (let i = start; i < text.length; i++) {
-    const digit = DIGIT[text.charCodeAt(i)] ?? -1;
-    if (digit < 0 || (i === start && digit > 7)) return undefined;
-    buffer = ((buffer << 5) | digit) & 0x1fff;
-    bits += 5;
-    if (bits >= 8) {
-      bits -= 8;
-      raw[at++] = (buffer >>> bits) & 255;
-    }
-  }
-  return raw;
 }
 
 /**

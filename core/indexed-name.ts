@@ -1,7 +1,7 @@
 /** A user's names in the forms that member search compares, so that a search does not normalize any of them. */
 import type { UserId } from './ids.ts';
-import { foldText, splitNameLoosely } from './name-search.ts';
-import { normalizeUnicode } from './normalize-unicode.ts';
+import { foldText, splitNameLoosely } from './portable/search/name-search.ts';
+import { normalizeUnicode } from './portable/text/normalize-unicode.ts';
 
 export interface UserNames {
   readonly userId: UserId;

@@ -1,4 +1,4 @@
-import { truncate } from './text-cleanup.ts';
+import { truncate } from './portable/text/text-cleanup.ts';
 
 /** Collapses text to a single line and truncates it. */
 export function truncateLine(text: string, max: number): string {

@@ -54,7 +54,9 @@ const ONLY = splitWords({
   // Backups and migrations open the files of a store.
   'services/recovery': `${FOR_SERVICES} storage-engine broker/runtime`,
   gateways: 'core proto api',
-  'clients/sdk': '',
+  // The SDK contains a compiled copy of this folder, which the other clients import from the SDK.
+  'core/portable': '',
+  'clients/sdk': 'core/portable',
   // The server library contains a compiled copy of this folder.
   'core/model-stream': '',
   'clients/server-node': 'proto core/model-stream',
@@ -221,6 +223,8 @@ describe('architecture', () => {
       ['services/team', 'storage-engine'],
       ['gateways/rest', 'services/media'],
       ['clients/sdk', 'core'],
+      ['core/portable/text', 'core'],
+      ['clients/web', 'core/portable'],
       ['cli', 'api/codecs'],
     ])
       assert.ok(!mayImport(`${from}/a.ts`, `${to}/b.ts`), `${from} → ${to}`);
@@ -429,7 +433,7 @@ function isTest(path: string): boolean {
       path,
     ) ||
     path.endsWith('websocket/contract.ts') ||
-    path.startsWith('tests/')
+    isInside(path, 'tests', 'clients/sdk/test')
   );
 }
 

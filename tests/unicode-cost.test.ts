@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
-import { foldText } from '../core/name-search.ts';
-import { normalizeUnicode } from '../core/normalize-unicode.ts';
-import { findMention } from '../core/notification-rules.ts';
-import { getSpellings } from '../core/search-normalization.ts';
+import { foldText } from '../core/portable/search/name-search.ts';
+import { normalizeUnicode } from '../core/portable/text/normalize-unicode.ts';
+import { findMention } from '../core/portable/messages/notification-rules.ts';
+import { getSpellings } from '../core/portable/search/search-normalization.ts';
 import { deriveUsername } from '../services/accounts/identity/imported-users.ts';
 import { normalizeCode } from '../services/accounts/identity/sign-in/codes.ts';
 import { normalizeEmail } from '../services/accounts/identity/sign-in/email.ts';

@@ -1,13 +1,12 @@
 /**
  * Runs all code generation: the TypeScript descriptors (buf), the method and query types, the table of error reasons,
- * the OpenAPI descriptions, the clients' copies of shared code, and the reference pages for the API, errors,
- * configuration, CLI and metrics. With `--check`, it does not write anything, and fails if the committed output is out
- * of date.
+ * the OpenAPI descriptions, and the reference pages for the API, errors, configuration, CLI and metrics. With
+ * `--check`, it does not write anything, and fails if the committed output is out of date.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { getOption } from '@bufbuild/protobuf';
-import { canonicalEmoji } from '../core/emoji-forms.ts';
+import { canonicalEmoji } from '../core/portable/text/emoji-forms.ts';
 import { loadEmojiNames } from '../core/markup/emoji-names.ts';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
 import { renderConfigDocument } from '../platform/config/config-document.ts';
@@ -74,11 +73,6 @@ function rule(code: Code, http: number, retry: Retry, close = 0): ReasonRule {
 `;
 }
 
-/** The clients do not import any server code, but they must handle names and text in the same way as the server. */
-function generateCopy(path: string): string {
-  return `// Copied from ${path} by \`npm run generate\`; do not edit.\n${readFileSync(path, 'utf8')}`;
-}
-
 function generateErrorsDocument(rules: readonly ReasonRule[]): string {
   const rows = rules.map((rule) => {
     const close = rule.close === 0 ? '' : String(rule.close);
@@ -118,39 +112,8 @@ async function main(): Promise<void> {
   const comments = readProtoComments();
   const rules = getOption(file_parley_v1_errors, reasons);
   const outputs = new Map([
-    ['core/reasons.ts', generateReasonsModule(rules)],
-    ['clients/sdk/src/protocol/reasons.ts', generateReasonsModule(rules)],
-    ['clients/sdk/src/protocol/name-search.ts', generateCopy('core/name-search.ts')],
-    ['clients/sdk/src/protocol/normalize-unicode.ts', generateCopy('core/normalize-unicode.ts')],
-    ['clients/sdk/src/protocol/message-query.ts', generateCopy('core/message-query.ts')],
-    ['clients/sdk/src/protocol/verb-forms.ts', generateCopy('core/verb-forms.ts')],
-    [
-      'clients/sdk/src/protocol/search-normalization.ts',
-      generateCopy('core/search-normalization.ts'),
-    ],
-    ['clients/sdk/src/protocol/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
-    ['clients/sdk/test/test-seed.ts', generateCopy('core/testing/test-seed.ts')],
-    ['clients/react/src/text/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
-    ['clients/sdk/src/markup/long-clusters.ts', generateCopy('core/long-clusters.ts')],
-    ['clients/react/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
-    ['clients/react/src/media/likely-encoding.ts', generateCopy('core/likely-encoding.ts')],
-    ['clients/sdk/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
-    ['clients/sdk/src/protocol/mention-entities.ts', generateCopy('core/mention-entities.ts')],
-    ['clients/sdk/src/protocol/notification-rules.ts', generateCopy('core/notification-rules.ts')],
-    ['clients/sdk/src/protocol/call-record.ts', generateCopy('core/call-record.ts')],
-    ['clients/sdk/src/protocol/message-summary.ts', generateCopy('core/message-summary.ts')],
-    ['clients/sdk/src/protocol/quiet-time.ts', generateCopy('core/quiet-time.ts')],
-    ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
-    ['clients/react/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
-    ...['parser', 'dialects', 'text-writer'].map((name): [string, string] => [
-      `clients/sdk/src/markup/${name}.ts`,
-      generateCopy(`core/markup/${name}.ts`).replaceAll("from '../", "from '../protocol/"),
-    ]),
+    ['core/portable/reasons.ts', generateReasonsModule(rules)],
     ['clients/react/src/emoji/name-table.ts', generateEmojiNames()],
-    ['clients/react/src/i18n/catalog.ts', generateCopy('core/i18n/catalog.ts')],
-    ['clients/react/src/i18n/languages.ts', generateCopy('core/i18n/languages.ts')],
-    ['clients/mobile/src/i18n/catalog.ts', generateCopy('core/i18n/catalog.ts')],
-    ['clients/mobile/src/i18n/languages.ts', generateCopy('core/i18n/languages.ts')],
     ...generateCatalogModules(),
     ['clients/web/src/admin/contract.ts', generateConsoleContract()],
     ['docs/reference/errors.md', generateErrorsDocument(rules)],

@@ -108,11 +108,12 @@ function buildClients(log) {
 
 /** Returns the name, the hash of the inputs and the product of each step. */
 function getClientSteps() {
-  const sources = ['clients/sdk', 'clients/react'];
+  const sdkSources = ['clients/sdk', 'core/portable'];
+  const sources = [...sdkSources, 'clients/react'];
   // The web step also checks the catalogs of the server and the mobile app.
   const webInputs = [...sources, 'clients/web', 'platform/i18n', 'clients/mobile/src/i18n'];
   return {
-    sdk: ['sdk', hashTree(['clients/sdk']), 'clients/sdk/dist'],
+    sdk: ['sdk', hashTree(sdkSources), 'clients/sdk/dist'],
     react: ['react', hashTree(sources), 'clients/react/dist/esm/index.js'],
     web: ['web', hashTree(webInputs), 'clients/web/dist/index.html'],
   };

@@ -1,5 +1,5 @@
 /** Decides where a call rings, and keeps a call that rang nobody from notifying anyone as a missed call. */
-import { CALL_SCHEMA } from '../../core/call-record.ts';
+import { CALL_SCHEMA } from '../../core/portable/messages/call-record.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import type { Caller } from '../methods/caller.ts';

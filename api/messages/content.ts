@@ -8,7 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, ID_BYTES, parseId } from '../../core/ids.ts';
 import { getMessageMediaIds } from '../../core/message-media.ts';
 import { BODY_KIND, type BodyKind } from '../../core/row.ts';
-import { isBlank } from '../../core/text-cleanup.ts';
+import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { checkButtons } from './buttons.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';
 import { checkFields } from '../validation/field-rule.ts';

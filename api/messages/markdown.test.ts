@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { isBlank } from '../../core/text-cleanup.ts';
+import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -1,7 +1,7 @@
 /** Converts the `markdown` of a send to formatted text. */
-import { convertPlainMarkdown } from '../../core/markup/dialects.ts';
-import type { FormattedText } from '../../core/markup/text-writer.ts';
-import { isBlank } from '../../core/text-cleanup.ts';
+import { convertPlainMarkdown } from '../../core/portable/markup/dialects.ts';
+import type { FormattedText } from '../../core/portable/markup/text-writer.ts';
+import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { checkMarkdown } from '../validation/text-rules.ts';
 
 export function toFormattedText(markdown: string): FormattedText {

@@ -1,6 +1,6 @@
 /** Converts Windows and classic Mac line endings to line feeds, and adjusts entity offsets to match. */
 import { normalizeFileName } from '../../core/file-name.ts';
-import { remapRanges, normalizeLineEnds } from '../../core/text-cleanup.ts';
+import { remapRanges, normalizeLineEnds } from '../../core/portable/text/text-cleanup.ts';
 import type { Content } from '../methods/contract.ts';
 
 type TextMessage = NonNullable<Content['message']>;

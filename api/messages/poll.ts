@@ -2,7 +2,7 @@
 import { NO_ID } from '../../core/command.ts';
 import { toParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
 import { parseVote, toPollShape } from '../../core/poll-shape.ts';
-import { isBlank } from '../../core/text-cleanup.ts';
+import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Poll, TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';

@@ -2,7 +2,7 @@
  * Converts reactions to their canonical form for storage. Replicas compare reactions byte by byte, so the gateway picks
  * the form before proposing the command. That way, all replicas agree regardless of which version they run.
  */
-import { canonicalEmoji, chooseReactionForm } from '../../core/emoji-forms.ts';
+import { canonicalEmoji, chooseReactionForm } from '../../core/portable/text/emoji-forms.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Content } from '../methods/contract.ts';
 import { readMessageAt } from '../routines/read-message.ts';

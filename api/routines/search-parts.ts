@@ -21,7 +21,7 @@ export interface IndexQuery {
   readonly conversations: Uint8Array;
   /** The query as the user typed it. */
   readonly query: string;
-  /** The required sender and kind, as labels of core/search-normalization.ts. */
+  /** The required sender and kind, as labels of core/portable/search/search-normalization.ts. */
   readonly labels: readonly string[];
   readonly fromTimeMs: number;
   /** 0 means up to the present. */

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../core/ids.ts';
-import type { SearchableMessage } from '../../core/search-normalization.ts';
+import type { SearchableMessage } from '../../core/portable/search/search-normalization.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { compareNewestFirst } from '../../services/indexes/search/search-scope.ts';

@@ -12,7 +12,7 @@ import {
   toSearchableTexts,
   type SearchableText,
   type Term,
-} from '../../core/message-query.ts';
+} from '../../core/portable/search/message-query.ts';
 import {
   isMedia,
   isOfKind,
@@ -21,7 +21,7 @@ import {
   senderLabel,
   getSpellings,
   type SearchKind,
-} from '../../core/search-normalization.ts';
+} from '../../core/portable/search/search-normalization.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   SearchHit,

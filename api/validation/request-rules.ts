@@ -2,7 +2,7 @@
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import * as bounds from '../../core/field-limits.ts';
 import { getIdPattern } from '../../core/ids.ts';
-import { SEARCH_KINDS } from '../../core/search-normalization.ts';
+import { SEARCH_KINDS } from '../../core/portable/search/search-normalization.ts';
 import { CONTENT_RULES, COUNT, PAGE_URL, REQUIRED } from './content-rules.ts';
 import type { FieldRule, MessageRules } from './field-rule.ts';
 import * as limits from './limits.ts';

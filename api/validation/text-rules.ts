@@ -1,9 +1,9 @@
 /**
  * Validation rules for text: it must be well-formed UTF-16 with no control characters except newline and tab, and
- * lengths are measured in code points. Line endings have already been normalized (core/text-cleanup.ts).
+ * lengths are measured in code points. Line endings have already been normalized (core/portable/text/text-cleanup.ts).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { isBlank, normalizeLineEnds, toSingleLine } from '../../core/text-cleanup.ts';
+import { isBlank, normalizeLineEnds, toSingleLine } from '../../core/portable/text/text-cleanup.ts';
 import { BODY_CODE_POINTS_MAX, NAME_CODE_POINTS_MAX } from './limits.ts';
 
 // Matches all surrogates and all control characters except tab and newline. If the text does not match, the remaining

@@ -1,8 +1,8 @@
 /** A generator process of `sustained`. It runs the commands of generators.ts, and exits with its parent. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import type * as Attempt from '../../clients/sdk/dist/connection/attempt.js';
-import type * as Connection from '../../clients/sdk/dist/connection/connection.js';
-import type * as Machine from '../../clients/sdk/dist/connection/connection-machine.js';
+import type * as Attempt from '../../clients/sdk/dist/clients/sdk/src/connection/attempt.js';
+import type * as Connection from '../../clients/sdk/dist/clients/sdk/src/connection/connection.js';
+import type * as Machine from '../../clients/sdk/dist/clients/sdk/src/connection/connection-machine.js';
 import { toErrorMessage } from '../../core/errors.ts';
 import type { Observations } from './observations.ts';
 import { Workload, type Load, type Slice } from './workload.ts';

@@ -4,7 +4,7 @@ import type {
   ConnectionEvent,
   ConnectionMachine,
   TimerName,
-} from '../../clients/sdk/dist/connection/connection-machine.js';
+} from '../../clients/sdk/dist/clients/sdk/src/connection/connection-machine.js';
 import { call, type Account } from '../accounts.ts';
 import { openSocket, type RawSocket } from '../raw-socket.ts';
 import { queueAttempt } from './attempt-queue.ts';

@@ -6,7 +6,7 @@ import { connect, createServer as createTcpServer, type AddressInfo, type Socket
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { afterEach, describe, it } from 'mocha';
 import { WebSocketServer } from 'ws';
-import { ConnectionMachine } from '../../clients/sdk/dist/connection/connection-machine.js';
+import { ConnectionMachine } from '../../clients/sdk/dist/clients/sdk/src/connection/connection-machine.js';
 import { Children } from './children.ts';
 import { Device } from './device.ts';
 import { createRecordReader, RECORD, RecordWriter } from './relay/link.ts';

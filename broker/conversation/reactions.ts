@@ -9,7 +9,7 @@
  * of 500, and 1,250 bytes in a group of 10,000. A message can have at most 20 distinct emojis, plus a poll's votes.
  */
 import { ByteReader, ByteWriter, EMPTY, sameBytes, text } from '../../core/bytes.ts';
-import { canonicalEmoji } from '../../core/emoji-forms.ts';
+import { canonicalEmoji } from '../../core/portable/text/emoji-forms.ts';
 import { parseVote } from '../../core/poll-shape.ts';
 
 export const REACTION_KINDS_MAX = 20;

@@ -1,7 +1,7 @@
 /** Finds the mentions, thread replies and reactions that concern the caller in a conversation's newest rows. */
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
-import { findMention, isReadOnScreen } from '../../core/notification-rules.ts';
+import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { getCodec, type Plain, type Fields } from '../../proto/codec.ts';
 import type { ActivityQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';

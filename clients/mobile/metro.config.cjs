@@ -1,9 +1,11 @@
 /** Bundles the SDK from this repository, with the app's copies of React and the SDK's other dependencies. */
+const { createRequire } = require('node:module');
 const { join, sep } = require('node:path');
 const { getDefaultConfig } = require('expo/metro-config');
 const sdk = require('../sdk/package.json');
 
 const SDK_FOLDER = join(__dirname, '../sdk');
+const resolveInSdk = createRequire(join(SDK_FOLDER, 'package.json')).resolve;
 const config = getDefaultConfig(__dirname);
 
 config.watchFolders = [join(SDK_FOLDER, 'dist')];
@@ -13,7 +15,7 @@ config.resolver.resolveRequest = (context, name, platform) => {
   if (name.startsWith(sdk.name))
     return {
       type: 'sourceFile',
-      filePath: join(SDK_FOLDER, sdk.exports[name.replace(sdk.name, '.')]),
+      filePath: resolveInSdk(name),
     };
   const isSdkDependency =
     context.originModulePath.startsWith(SDK_FOLDER + sep) && !name.startsWith('.');

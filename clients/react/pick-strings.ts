@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { compileCatalog } from './src/i18n/catalog.ts';
+import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
 
 /** Returns a few strings in every language as JSON, for a script that is too small to load a catalog. */
 export function pickStrings(root: string, keys: string): string {

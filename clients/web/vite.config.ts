@@ -132,7 +132,7 @@ function bundleSdk(): Plugin {
           emptyOutDir: false,
           target: 'es2023',
           license: recordLicenses('sdk'),
-          lib: { entry: join(import.meta.dirname, '../sdk/dist/index.js'), formats: ['es'] },
+          lib: { entry: createRequire(import.meta.url).resolve('@parley/sdk'), formats: ['es'] },
           rolldownOptions: {
             output: { entryFileNames: 'parley-sdk.js', codeSplitting: false, minify: true },
           },

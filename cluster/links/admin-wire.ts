@@ -10,7 +10,7 @@ import {
 } from '@grpc/grpc-js';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { isReason, ParleyError } from '../../core/errors.ts';
-import { truncate } from '../../core/text-cleanup.ts';
+import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { toRejection, toServiceError } from '../../gateways/grpc/grpc-calls.ts';
 
 /** `operator` is the OS username of the user who runs the command. It is empty for commands from an older version. */

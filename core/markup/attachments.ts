@@ -2,11 +2,11 @@
  * Converts Slack's attachments and Block Kit blocks to text, with each part on its own line. Buttons without a URL
  * and other interactive elements are omitted, because only the app that posted them can handle them.
  */
-import { normalizeLineEnds } from '../text-cleanup.ts';
+import { normalizeLineEnds } from '../portable/text/text-cleanup.ts';
 import { toCardType } from './card-types.ts';
-import { formatDate, DialectWriter, type NameResolver } from './dialects.ts';
+import { formatDate, DialectWriter, type NameResolver } from '../portable/markup/dialects.ts';
 import { writeTable } from './table-writer.ts';
-import { TextWriter, type FormattedText } from './text-writer.ts';
+import { TextWriter, type FormattedText } from '../portable/markup/text-writer.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 /** Mattermost uses Slack's attachment format, with Markdown in the text fields. */

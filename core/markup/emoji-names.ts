@@ -1,6 +1,6 @@
 /** Resolves the emoji names of Slack, Mattermost and GitHub, with skin tones. */
 import { nameToEmoji } from 'gemoji';
-import { canonicalEmoji } from '../emoji-forms.ts';
+import { canonicalEmoji } from '../portable/text/emoji-forms.ts';
 import { SLACK_NAMES } from './emoji-table.ts';
 
 const TONES = ['🏻', '🏼', '🏽', '🏾', '🏿'];

@@ -1,5 +1,5 @@
 /** Writes a table in GitHub's syntax, so that clients parse every cell back into its row and column. */
-import type { FormattedText, TextWriter } from './text-writer.ts';
+import type { FormattedText, TextWriter } from '../portable/markup/text-writer.ts';
 
 const EMPTY: FormattedText = { body: '', entities: [] };
 const LINE_TYPES = /^(?:quote|bullet|number)$/;

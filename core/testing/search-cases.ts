@@ -1,5 +1,5 @@
 /** Test cases for the matcher and the index. Each has a query, the texts it must match and the texts it must not match. */
-import type { SearchableMessage } from '../search-normalization.ts';
+import type { SearchableMessage } from '../portable/search/search-normalization.ts';
 
 type SearchCase = readonly [query: string, matches: readonly string[], others?: readonly string[]];
 

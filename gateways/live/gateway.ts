@@ -24,7 +24,7 @@ import {
 } from '../../core/observe.ts';
 import { hashPayload } from '../../core/payload-hash.ts';
 import { getInitialPolicy, type PolicyLookup } from '../../core/permissions.ts';
-import { REASONS } from '../../core/reasons.ts';
+import { REASONS } from '../../core/portable/reasons.ts';
 import { admitFrame } from '../../api/admission/admit-frame.ts';
 import type { NodeActivity } from '../../api/admission/node-activity.ts';
 import type { NodeLimits } from '../../api/admission/node-limits.ts';

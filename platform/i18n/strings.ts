@@ -1,6 +1,6 @@
 /** The text that the server writes for users, in each language. */
-import { compileWithEnglish } from '../../core/i18n/catalog.ts';
-import { matchLanguage } from '../../core/i18n/languages.ts';
+import { compileWithEnglish } from '../../core/portable/i18n/catalog.ts';
+import { matchLanguage } from '../../core/portable/i18n/languages.ts';
 import { MESSAGES, type Messages } from './messages.gen.ts';
 
 export type ServerStrings = Messages & { readonly language: string };

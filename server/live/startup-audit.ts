@@ -1,6 +1,6 @@
 /** Records a node's startup settings in the audit log if they have changed since the previous start. */
 import { createHmac } from 'node:crypto';
-import { truncate } from '../../core/text-cleanup.ts';
+import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import type { AuditLog, AuditStore } from '../../services/accounts/audit/contract.ts';
 import { toEnvName, getNonDefaultSettings, type Config } from '../../platform/config/config.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';

@@ -1,5 +1,5 @@
 /** Hands the identity provider's response to the mobile app, so that the app needs no redirect URI of its own. */
-import { getDirection } from '../../core/i18n/languages.ts';
+import { getDirection } from '../../core/portable/i18n/languages.ts';
 import { getHeader, type HttpRequest, type HttpResponse } from '../../gateways/http/exchange.ts';
 import type { HttpPages } from '../../gateways/http/http-router.ts';
 import { getStrings } from '../../platform/i18n/strings.ts';

@@ -4,7 +4,7 @@ import { ignoreReason } from '../../core/errors.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { UNSUBSCRIBE_PATH, type UnsubscribeCalls } from '../../services/push/email/contract.ts';
 import { getStrings, type ServerStrings } from '../../platform/i18n/strings.ts';
-import { getDirection } from '../../core/i18n/languages.ts';
+import { getDirection } from '../../core/portable/i18n/languages.ts';
 
 const HEADERS = {
   'content-type': 'text/html; charset=utf-8',

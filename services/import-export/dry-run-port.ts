@@ -5,7 +5,7 @@
 import { PINS_MAX } from '../../broker/conversation/pins.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { hex } from '../../core/bytes.ts';
-import { canonicalEmoji } from '../../core/emoji-forms.ts';
+import { canonicalEmoji } from '../../core/portable/text/emoji-forms.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { parseVote } from '../../core/poll-shape.ts';

@@ -1,7 +1,7 @@
 /** Decodes an export that a Windows tool has saved in a regional encoding. One line is too short for a guess. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { isMostlyUtf8 } from '../../core/lenient-utf8.ts';
-import { chooseEncoding } from '../../core/likely-encoding.ts';
+import { chooseEncoding } from '../../core/portable/text/likely-encoding.ts';
 import { type FileLine, readLines } from '../../platform/system/file-text.ts';
 import type { Archive } from './archive.ts';
 import type { HistorySink } from './contract.ts';

@@ -3,9 +3,9 @@
  * accompanying JSON files, in the reader's language.
  */
 import { createHash } from 'node:crypto';
-import { divideFormattedClusters } from '../../core/long-clusters.ts';
+import { divideFormattedClusters } from '../../core/portable/text/long-clusters.ts';
 import type { AccountExport } from './account-export.ts';
-import { getDirection, LANGUAGES } from '../../core/i18n/languages.ts';
+import { getDirection, LANGUAGES } from '../../core/portable/i18n/languages.ts';
 import { getStrings, type ServerStrings } from '../../platform/i18n/strings.ts';
 
 interface ExportPageOptions {

@@ -1,5 +1,5 @@
 /** Fits the name, topic and description of a group to the server's limits. */
-import { truncate } from '../../core/text-cleanup.ts';
+import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import type { SourceConversation } from './contract.ts';
 

@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { convertAttachment } from '../../core/markup/attachments.ts';
-import { convertMarkdown, type NameResolver } from '../../core/markup/dialects.ts';
+import { convertMarkdown, type NameResolver } from '../../core/portable/markup/dialects.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
-import { joinLines } from '../../core/markup/text-writer.ts';
+import { joinLines } from '../../core/portable/markup/text-writer.ts';
 import { findFile, type Archive } from './archive.ts';
 import {
   PRIVATE_CHANNEL_WARNING,

@@ -1,7 +1,7 @@
 /** Chooses between the two forms of a Slack message. Its `blocks` are exact, and its `text` is a lossy copy or a summary. */
 import { convertBlocks } from '../../core/markup/attachments.ts';
-import { convertMrkdwn, type NameResolver } from '../../core/markup/dialects.ts';
-import type { FormattedText } from '../../core/markup/text-writer.ts';
+import { convertMrkdwn, type NameResolver } from '../../core/portable/markup/dialects.ts';
+import type { FormattedText } from '../../core/portable/markup/text-writer.ts';
 import { getObjects, getString, type Json } from './json-fields.ts';
 
 const LABELED = /<(?:[@#]|!subteam\^)(\w+)\|([^<>]+)>/g;

@@ -4,9 +4,9 @@
  */
 import { convertAttachment } from '../../core/markup/attachments.ts';
 import { toCardType } from '../../core/markup/card-types.ts';
-import { convertMrkdwn, type NameResolver } from '../../core/markup/dialects.ts';
+import { convertMrkdwn, type NameResolver } from '../../core/portable/markup/dialects.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
-import { joinLines, toPlainText } from '../../core/markup/text-writer.ts';
+import { joinLines, toPlainText } from '../../core/portable/markup/text-writer.ts';
 import { getNameVariants, type Archive } from './archive.ts';
 import {
   PRIVATE_CHANNEL_WARNING,

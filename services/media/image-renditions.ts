@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import sharp, { type Sharp } from 'sharp';
 import { toErrorMessage } from '../../core/errors.ts';
-import { isAnimatedImage } from '../../core/animated-image.ts';
+import { isAnimatedImage } from '../../core/portable/media/animated-image.ts';
 import { ORIGINAL, type StoredRendition } from './media-tables.ts';
 
 export interface EncodedImage {

@@ -22,7 +22,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { UPLOAD_PARTS_MAX, SHA256_BYTES } from '../../core/field-limits.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { decodeUuid, encodeUuid, newId, parseId } from '../../core/ids.ts';
-import { findVideoLocation } from '../../core/location-metadata.ts';
+import { findVideoLocation } from '../../core/portable/media/location-metadata.ts';
 import { deriveThumbnailRequestId } from '../../core/thumbnail-request-id.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {

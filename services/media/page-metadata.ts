@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { decodeBuffer, getEncoding } from 'encoding-sniffer';
 import { Parser } from 'htmlparser2';
-import { isBlank, truncate } from '../../core/text-cleanup.ts';
+import { isBlank, truncate } from '../../core/portable/text/text-cleanup.ts';
 
 export interface PageMetadata {
   /** Empty if the page does not have a title. */

@@ -11,7 +11,7 @@ import {
   applyPatches,
   findImageLocation,
   findVideoLocation,
-} from '../../core/location-metadata.ts';
+} from '../../core/portable/media/location-metadata.ts';
 import { createByteSource } from './byte-source.ts';
 import { decryptFile } from './decrypt-file.ts';
 import { ORIGINAL } from './media-tables.ts';

@@ -1,5 +1,5 @@
 /** Reads the columns of the `notification_settings` table that decide whether a message notifies a user. */
-import type { NotifyLevel } from '../../core/notification-rules.ts';
+import type { NotifyLevel } from '../../core/portable/messages/notification-rules.ts';
 import type { Row } from '../../platform/database/database.ts';
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readText } from '../../platform/database/rows.ts';

@@ -2,7 +2,7 @@
  * Decides whether to push a message to each device. This module never blocks or makes requests. If the decision is to
  * wait, it includes the time at which to decide again using fresh state.
  */
-import type { NotifyLevel } from '../../core/notification-rules.ts';
+import type { NotifyLevel } from '../../core/portable/messages/notification-rules.ts';
 import type { LiveDevice } from './contract.ts';
 
 /** A device is considered to be in use if the user was active on it within this period. */

@@ -2,7 +2,7 @@
  * A device whose session has expired gets one last notification, and then loses its registration. The expiry triggers
  * the notification, so it reveals nothing about any message. A revoked session gets none.
  */
-import { isQuietTime } from '../../core/quiet-time.ts';
+import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import { DAY } from '../../core/units.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readText } from '../../platform/database/rows.ts';

@@ -1,7 +1,7 @@
 /** Determines what has become of the messages in members' states: their displayed notifications and their extras. */
 import { groupBy } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
-import { isReadOnScreen } from '../../core/notification-rules.ts';
+import { isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { toRawId } from './candidates.ts';
 import { getNotified, type MemberUpdate } from './member-update.ts';
 import type { FetchedMessage, NoticeFetcher } from './notice-fetcher.ts';

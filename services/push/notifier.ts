@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy, splitIntoChunks } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
-import { isQuietTime } from '../../core/quiet-time.ts';
+import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import { LEASE_MS, RENEW_MS } from '../../platform/journal/contract.ts';
 import { loadApplicationIds, toSubject, type PushIds } from './application-ids.ts';
 import {

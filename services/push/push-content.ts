@@ -1,8 +1,8 @@
 /** Builds the notification content for a message, showing only as much as the device's owner allows. */
-import { prefixSender } from '../../core/i18n/catalog.ts';
+import { prefixSender } from '../../core/portable/i18n/catalog.ts';
 import { encodeId, decodeUuid } from '../../core/ids.ts';
-import { summarizeMessage } from '../../core/message-summary.ts';
-import { truncate } from '../../core/text-cleanup.ts';
+import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
+import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';

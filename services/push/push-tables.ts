@@ -14,7 +14,7 @@ import {
   readPushToken,
 } from '../accounts/identity/adapters/push-columns.ts';
 import { readNumber, readOptionalTime, readText, readTime } from '../../platform/database/rows.ts';
-import type { QuietDay } from '../../core/quiet-time.ts';
+import type { QuietDay } from '../../core/portable/messages/quiet-time.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../accounts/identity/contract.ts';
 import { parseQuietDays, parseQuietHours } from '../accounts/identity/quiet-hours.ts';
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';

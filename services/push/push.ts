@@ -1,6 +1,6 @@
 /** A node's push notification service: the worker that sends notifications, and the related API calls for users and services. */
 import { encodeId, encodeUuid, parseId, readMessageId, type UserId } from '../../core/ids.ts';
-import { isQuietTime } from '../../core/quiet-time.ts';
+import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { Caller } from '../accounts/identity/contract.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';

@@ -7,7 +7,7 @@ import {
   resolveNotifyLevel,
   shouldNotify,
   type NotifyLevel,
-} from '../../core/notification-rules.ts';
+} from '../../core/portable/messages/notification-rules.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -3,7 +3,7 @@ import { getApplication } from '../../core/application.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import { summarizeMessage } from '../../core/message-summary.ts';
+import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
 import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../core/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';

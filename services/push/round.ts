@@ -1,7 +1,7 @@
 /** Collects the members and messages that one round decides: new changes, due waits and claimed rows. */
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
-import { findMention, isReadOnScreen } from '../../core/notification-rules.ts';
+import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { getSenderUuid, type Addressed, type Candidate } from './candidates.ts';
 import { ACK_WAIT_MS } from './decision.ts';

@@ -1,5 +1,5 @@
 /** Remembers the messages whose notifications a later one replaced before they were sent, in case that one is never sent either. */
-import { isReadOnScreen } from '../../core/notification-rules.ts';
+import { isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import type { DecidedCandidate } from './candidates.ts';
 import type { MemberUpdate } from './member-update.ts';
 import type { Delivery } from './push-tables.ts';

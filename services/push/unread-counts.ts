@@ -9,7 +9,7 @@ import {
   isDirectMessage,
   resolveNotifyLevel,
   type NotifyLevel,
-} from '../../core/notification-rules.ts';
+} from '../../core/portable/messages/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { toRawId, type Candidate } from './candidates.ts';
 import type { PushMarkers } from './contract.ts';

@@ -26,7 +26,7 @@ export interface User {
 
 export async function signUp(onSignedOut: (message: string) => void): Promise<User> {
   const load = (name: string): Promise<unknown> =>
-    import(getModuleUrl(`clients/sdk/dist/${name}.js`));
+    import(getModuleUrl(`clients/sdk/dist/clients/sdk/src/${name}.js`));
   const { createClient, webSocketTransport } = (await load('index')) as typeof Sdk;
   const { createAuth, memorySessions } = (await load('auth')) as typeof SdkAuth;
   const sessions = memorySessions();

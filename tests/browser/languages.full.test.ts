@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers core/i18n clients/react/src/i18n clients/web/src/i18n clients/web/src/worker
+// @covers core/portable/i18n clients/react/src/i18n clients/web/src/i18n clients/web/src/worker
 /**
  * Visits the screens of a day's chat in other languages. If SCREENSHOTS names a folder, it receives every screen.
  * SCREEN_LANGUAGES replaces the default languages, as in `fr,hi`.

@@ -7,7 +7,7 @@
  */
 import assert from 'node:assert/strict';
 import type { BrowserContext, Page } from 'playwright-core';
-import { LANGUAGES } from '../../core/i18n/languages.ts';
+import { LANGUAGES } from '../../core/portable/i18n/languages.ts';
 import { findClipped } from './clipped-text.ts';
 
 interface Inspection {

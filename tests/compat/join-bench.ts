@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { estimateTypicalRatio } from '../../bench/intervals.ts';
-import type { Groups } from '../../clients/sdk/dist/e2ee/group.js';
+import type { Groups } from '../../clients/sdk/dist/clients/sdk/src/e2ee/group.js';
 import { getReleasedTarball, installSdk } from './packed-sdk.ts';
 
 const MEMBERS = 350;

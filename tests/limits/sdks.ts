@@ -8,7 +8,7 @@ import * as main from '@parley/sdk';
 import * as auth from '@parley/sdk/auth';
 import * as media from '@parley/sdk/media';
 import * as node from '@parley/sdk/node';
-import { getEncryptedSize } from '../../clients/sdk/dist/media/file-cipher.js';
+import { getEncryptedSize } from '../../clients/sdk/dist/clients/sdk/src/media/file-cipher.js';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { listReleasesSince, RELEASES, type Release } from '../../tools/releases.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';

@@ -18,8 +18,11 @@ import { INLINE_BYTES_MAX as INLINE_HEADER_BYTES_MAX } from '../../broker/conver
 import { LARGE_BYTES } from '../../broker/runtime/commands/command-arena.ts';
 import { MARK_ROWS_AT_ONCE } from '../../broker/runtime/commands/command-loader.ts';
 import { PAGE_BYTES_MAX, ROWS_AT_ONCE } from '../../broker/service/message-reads.ts';
-import { BATCH_CHARS_MAX } from '../../clients/sdk/dist/connection/frame-batch.js';
-import { CHUNK_BYTES, ENCRYPTED_CHUNK_BYTES } from '../../clients/sdk/dist/media/file-cipher.js';
+import { BATCH_CHARS_MAX } from '../../clients/sdk/dist/clients/sdk/src/connection/frame-batch.js';
+import {
+  CHUNK_BYTES,
+  ENCRYPTED_CHUNK_BYTES,
+} from '../../clients/sdk/dist/clients/sdk/src/media/file-cipher.js';
 import { POOL_BYTES } from '../../core/bytes.ts';
 import { LINK_WINDOW_BYTES } from '../../core/link.ts';
 import { SLAB_BYTES } from '../../core/record.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { isQuietTime as isQuietOnDevice } from '@parley/sdk';
 import { describe, it } from 'mocha';
-import { isQuietTime } from '../../core/quiet-time.ts';
+import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import {

@@ -19,7 +19,8 @@ const MEGABYTES = [0.4, 3, 50];
 const [turns = '', against = ''] = process.argv.slice(2);
 
 async function startSide(hasBucket: boolean): Promise<Side> {
-  const load = (name: string): Promise<unknown> => import(getModuleUrl(`clients/sdk/dist/${name}`));
+  const load = (name: string): Promise<unknown> =>
+    import(getModuleUrl(`clients/sdk/dist/clients/sdk/src/${name}`));
   const modules = {
     sdk: await load('index.js'),
     media: await load('media.js'),

@@ -1,5 +1,5 @@
 /** A device's calls. Each call is retried until it receives a final response. */
-import { REASONS, type Reason } from '../../core/reasons.ts';
+import { REASONS, type Reason } from '../../core/portable/reasons.ts';
 import type { DeviceConnection, DeviceTime } from './device-environment.ts';
 import type { Json } from './wire.ts';
 

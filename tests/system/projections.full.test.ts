@@ -8,7 +8,7 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { truncate } from '../../core/text-cleanup.ts';
+import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { previewSql } from '../../services/indexes/projections/table-definitions.ts';
 import { CLEAN_ENV } from '../clean-env.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { LANGUAGES } from '../../core/i18n/languages.ts';
+import { LANGUAGES } from '../../core/portable/i18n/languages.ts';
 import { CATALOGS, listMessages, readCatalog, ROOT } from './catalogs.ts';
 import { checkMessages } from './check.ts';
 

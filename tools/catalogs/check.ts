@@ -1,7 +1,7 @@
 /** Checks the syntax, placeholders and plural forms of messages. */
 import { IntlMessageFormat } from 'intl-messageformat';
-import { deriveValues, parseKey } from '../../core/i18n/catalog.ts';
-import { LANGUAGES } from '../../core/i18n/languages.ts';
+import { deriveValues, parseKey } from '../../core/portable/i18n/catalog.ts';
+import { LANGUAGES } from '../../core/portable/i18n/languages.ts';
 import { listMessages } from './catalogs.ts';
 
 type Elements = ReturnType<IntlMessageFormat['getAst']>;
@@ -14,7 +14,7 @@ const COUNTS = Array.from({ length: 200 }, (_, count) => count);
 
 /** Returns the problems of one language's messages. A missing message is not a problem, because English replaces it. */
 export function checkMessages(language: string, messages: object, english: object): string[] {
-  if (!(language in LANGUAGES)) return ['add this language to core/i18n/languages.ts'];
+  if (!(language in LANGUAGES)) return ['add this language to core/portable/i18n/languages.ts'];
   const sources = new Map(listMessages(english));
   return listMessages(messages).flatMap(([key, message]) => {
     const source = sources.get(key);

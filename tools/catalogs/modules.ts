@@ -1,6 +1,6 @@
 /** Generates the type of each catalog's strings from its English messages. */
 import { basename } from 'node:path';
-import { parseKey } from '../../core/i18n/catalog.ts';
+import { parseKey } from '../../core/portable/i18n/catalog.ts';
 import { type Catalog, CATALOGS, listMessages, readCatalog } from './catalogs.ts';
 
 const TYPES: Readonly<Record<string, string>> = {

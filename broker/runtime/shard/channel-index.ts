@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { encodeId, getSlot, parseId } from '../../../core/ids.ts';
-import { foldText } from '../../../core/name-search.ts';
+import { foldText } from '../../../core/portable/search/name-search.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type {
   ChannelMatch,

@@ -1,5 +1,5 @@
 /** iOS offers a per-app language setting and a right-to-left layout only for declared languages. */
-const { LANGUAGES } = require('../src/i18n/languages.ts');
+const { LANGUAGES } = require('../../../core/portable/i18n/languages.ts');
 
 module.exports = (config) => {
   config.ios.infoPlist.CFBundleLocalizations = Object.keys(LANGUAGES);

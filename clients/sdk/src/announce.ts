@@ -9,7 +9,7 @@ import type {
   ServerFrame,
   UserId,
 } from './protocol/contract.ts';
-import { mentionsByName } from './protocol/mention-entities.ts';
+import { mentionsByName } from '../../../core/portable/messages/mention-entities.ts';
 import type { LiveConversation } from './views/conversation.ts';
 import type { ConversationLog } from './log/conversation-log.ts';
 import type { Emitter } from './emitter.ts';

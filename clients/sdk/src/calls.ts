@@ -8,5 +8,8 @@ export type {
   CallState,
   InputKind,
 } from './calls/call-interface.ts';
-export { parseCallMessage, formatCallDuration } from './protocol/call-record.ts';
+export {
+  parseCallMessage,
+  formatCallDuration,
+} from '../../../core/portable/messages/call-record.ts';
 export { openCalls } from './calls/call-directory.ts';

@@ -26,7 +26,7 @@ import type {
   UnavailableConversations,
   UserId,
 } from './protocol/contract.ts';
-import type { Reason } from './protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 import type { StorePort } from './storage/store-port.ts';
 import type { Store } from './store.ts';
 import type { LockPort } from './tabs/locks.ts';

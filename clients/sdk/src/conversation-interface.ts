@@ -26,7 +26,7 @@ import type {
   UndecryptedRange,
   UserId,
 } from './protocol/contract.ts';
-import type { Reason } from './protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 import type { Store } from './store.ts';
 
 /** The current state of a conversation as seen by this user. */

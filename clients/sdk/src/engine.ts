@@ -45,7 +45,7 @@ import { CurrentUser } from './local/current-user.ts';
 import { LocalState } from './local/local-state.ts';
 import { MarkedUnread } from './views/marked-unread.ts';
 import { UserStore } from './views/users.ts';
-import type { Reason } from './protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 import { ResilientStore } from './storage/resilient-store.ts';
 import { FirstScreenCache } from './storage/first-screen-cache.ts';
 import { memoryStore } from './storage/memory.ts';

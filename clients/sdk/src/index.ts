@@ -56,9 +56,9 @@ export {
   type SummaryPart,
   type SummarySource,
   toSummaryParts,
-} from './protocol/message-summary.ts';
-export { isReadOnScreen } from './protocol/notification-rules.ts';
-export { foldForSearch, matchesName } from './protocol/name-search.ts';
+} from '../../../core/portable/messages/message-summary.ts';
+export { isReadOnScreen } from '../../../core/portable/messages/notification-rules.ts';
+export { foldForSearch, matchesName } from '../../../core/portable/search/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';
 export {
   type Activity,
@@ -74,7 +74,7 @@ export {
   type NotificationSettingsStore,
   saveNotificationLanguage,
 } from './workspace/notification-settings.ts';
-export { isQuietTime, type QuietDay } from './protocol/quiet-time.ts';
+export { isQuietTime, type QuietDay } from '../../../core/portable/messages/quiet-time.ts';
 export * from './workspace/assistant.ts';
 export * from './workspace/emoji.ts';
 export * from './workspace/user-groups.ts';
@@ -89,7 +89,7 @@ export {
   SYSTEM_USER_ID,
 } from './protocol/ids.ts';
 export type { Lease, LockPort } from './tabs/locks.ts';
-export { REASONS, type Reason } from './protocol/reasons.ts';
+export { REASONS, type Reason } from '../../../core/portable/reasons.ts';
 export { memoryStore } from './storage/memory.ts';
 export type * from './storage/store-port.ts';
 export type * from './connection/transport.ts';

@@ -7,7 +7,7 @@ export * from './internal/use-feature.ts';
 export * from './internal/search-everyone.ts';
 export * from './internal/user-search.ts';
 export * from './internal/use-user-without-keys.ts';
-export * from './media/location-metadata.ts';
+export * from '../../../core/portable/media/location-metadata.ts';
 export * from './internal/file-details.ts';
 export * from './internal/image-size.ts';
 export * from './internal/waveform.ts';

@@ -3,8 +3,8 @@ export { type Block, type FormattedText, isListItem, toBlocks } from './markup/b
 export { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './markup/emoji-syntax.ts';
 export { toInlineSegments, toPlainLine } from './markup/inline.ts';
 export { findLinks, type LinkFinder, toSafeHref } from './markup/links.ts';
-export { divideClusters } from './markup/long-clusters.ts';
+export { divideClusters } from '../../../core/portable/text/long-clusters.ts';
 export { foldName, MENTION_START, parseMarkup, toMarkup } from './markup/markup.ts';
 export type { MentionResolver, ParsedMarkup } from './markup/markup.ts';
-export { LINE_MARKERS } from './markup/parser.ts';
+export { LINE_MARKERS } from '../../../core/portable/markup/parser.ts';
 export type { Segment } from './markup/segments.ts';

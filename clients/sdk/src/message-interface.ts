@@ -9,7 +9,7 @@ import type {
   TextMessage,
   UserId,
 } from './protocol/contract.ts';
-import type { Reason } from './protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 import type { Store } from './store.ts';
 import type { ThreadSummary } from './protocol/thread-contract.ts';
 

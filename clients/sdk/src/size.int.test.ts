@@ -15,7 +15,7 @@ import { bindMethods } from '../test/store-methods.ts';
 
 const SRC = fileURLToPath(new URL('./', import.meta.url));
 /** The build output that users of the package load. */
-const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
+const DIST = fileURLToPath(new URL('../dist/clients/sdk/src/', import.meta.url));
 
 /** Each of these modules is the only one that may import the listed packages. */
 const OWN_PACKAGES: ReadonlyMap<string, RegExp> = new Map([

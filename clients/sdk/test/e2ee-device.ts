@@ -15,7 +15,7 @@ import type {
 import { ClientError, shouldRetryLater, getReason } from '../src/protocol/errors.ts';
 import { directConversationId } from '../src/protocol/ids.ts';
 import { newUuid } from '../src/protocol/uuid.ts';
-import type { Reason } from '../src/protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 import type { Random } from './random.ts';
 import { type AnyRequest, PACKAGES_MAX, type E2eeServer } from './e2ee-server.ts';
 import { IMMEDIATE_SCHEDULER, type Scheduler } from './scheduler.ts';

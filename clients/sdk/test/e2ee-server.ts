@@ -12,7 +12,7 @@ import type {
 } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
-import type { Reason } from '../src/protocol/reasons.ts';
+import type { Reason } from '../../../core/portable/reasons.ts';
 
 export interface Log {
   readonly id: ConversationId;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { REASONS } from '../../../core/reasons.ts';
+import { REASONS } from '../../../core/portable/reasons.ts';
 import type { Reason } from '../../../core/errors.ts';
 import { getCloseCode } from './close-codes.ts';
 import { TokenBucket } from '../../../api/validation/limits.ts';

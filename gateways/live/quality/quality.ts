@@ -6,7 +6,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { NO_ID } from '../../../core/command.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../../core/histogram.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../../core/observe.ts';
-import { REASONS } from '../../../core/reasons.ts';
+import { REASONS } from '../../../core/portable/reasons.ts';
 import { RecentMax } from '../../../core/recent-max.ts';
 import { SlowLog } from '../../../core/slow-log.ts';
 import type { Caller, Commit } from '../../../api/methods/caller.ts';

@@ -7,7 +7,7 @@ import {
   asString,
   type TextSyntax,
 } from '../../../core/markup/attachments.ts';
-import { DialectWriter, type NameResolver } from '../../../core/markup/dialects.ts';
+import { DialectWriter, type NameResolver } from '../../../core/portable/markup/dialects.ts';
 import type { EmojiNames } from '../../../core/markup/emoji-names.ts';
 import {
   joinLines,
@@ -15,8 +15,8 @@ import {
   TextWriter,
   type FormattedText,
   type TextEntity,
-} from '../../../core/markup/text-writer.ts';
-import { isBlank } from '../../../core/text-cleanup.ts';
+} from '../../../core/portable/markup/text-writer.ts';
+import { isBlank } from '../../../core/portable/text/text-cleanup.ts';
 import { BODY_CODE_POINTS_MAX } from '../../../api/validation/limits.ts';
 import type { MentionedNames } from './mentioned-names.ts';
 import { SlackError, type Payload } from './slack-payload.ts';

@@ -9,7 +9,7 @@ import {
   type Grant,
   type Permission,
 } from '../../../core/permissions.ts';
-import { truncate } from '../../../core/text-cleanup.ts';
+import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { validateUrl } from '../../../platform/outbound/public-address.ts';

@@ -3,7 +3,7 @@ import { text, utf8 } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { PROFILE_TEXT_MAX } from '../../../core/field-limits.ts';
 import { decodeId } from '../../../core/ids.ts';
-import { isBlank } from '../../../core/text-cleanup.ts';
+import { isBlank } from '../../../core/portable/text/text-cleanup.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { AccountRow } from './ports.ts';

@@ -9,7 +9,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { encodeId, type UserId } from '../../../core/ids.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
-import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
+import { normalizeUnicode } from '../../../core/portable/text/normalize-unicode.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type {
   ImportedMatch,

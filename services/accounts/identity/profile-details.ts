@@ -1,6 +1,6 @@
 /** Validates and updates a profile's title, time zone and status. */
 import { badField } from '../../../api/validation/field-errors.ts';
-import { canonicalEmoji } from '../../../core/emoji-forms.ts';
+import { canonicalEmoji } from '../../../core/portable/text/emoji-forms.ts';
 import {
   STATUS_EMOJI_MAX,
   STATUS_EXPIRE_TIME_MAX,

@@ -10,7 +10,7 @@ import {
 } from '../../../core/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { isBlank, toSingleLine } from '../../../core/text-cleanup.ts';
+import { isBlank, toSingleLine } from '../../../core/portable/text/text-cleanup.ts';
 import type { JsonObject } from '../../../proto/json-value.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import { isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';

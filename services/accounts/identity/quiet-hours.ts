@@ -7,7 +7,7 @@
  */
 import { badField } from '../../../api/validation/field-errors.ts';
 import { END_OF_DAY_PATTERN, TIME_OF_DAY_PATTERN } from '../../../core/field-limits.ts';
-import type { QuietDay } from '../../../core/quiet-time.ts';
+import type { QuietDay } from '../../../core/portable/messages/quiet-time.ts';
 import type { QuietHours, UserPatch } from './contract.ts';
 import { isTimeZone } from './profile-details.ts';
 

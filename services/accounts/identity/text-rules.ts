@@ -9,9 +9,13 @@ import {
   PASSWORD_MAX,
   PICTURE_URL_PATTERN,
 } from '../../../core/field-limits.ts';
-import { foldText } from '../../../core/name-search.ts';
-import { isBlank, toSingleLine, normalizeLineEnds } from '../../../core/text-cleanup.ts';
-import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
+import { foldText } from '../../../core/portable/search/name-search.ts';
+import {
+  isBlank,
+  toSingleLine,
+  normalizeLineEnds,
+} from '../../../core/portable/text/text-cleanup.ts';
+import { normalizeUnicode } from '../../../core/portable/text/normalize-unicode.ts';
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** U+0000 and the other C0 controls except tab and newline. DEL and C1 are treated as ordinary text. */

@@ -10,7 +10,7 @@ import {
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { setOriginTime } from '../../../core/origin-time.ts';
-import { removeUnspaced } from '../../../core/search-normalization.ts';
+import { removeUnspaced } from '../../../core/portable/search/search-normalization.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Commit } from '../../../api/methods/caller.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';

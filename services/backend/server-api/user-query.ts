@@ -3,7 +3,7 @@ import { badField } from '../../../api/validation/field-errors.ts';
 import type { ApplicationId } from '../../../core/application.ts';
 import { parseCustomFilter } from '../../../core/custom-filter.ts';
 import { encodeId, ID_BYTES, parseId, type UserId } from '../../../core/ids.ts';
-import { splitQuery } from '../../../core/name-search.ts';
+import { splitQuery } from '../../../core/portable/search/name-search.ts';
 import { decodePageToken, encodePageToken, type TokenScope } from '../../../core/page-token.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { ListUsersRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ApplicationId } from '../../../core/application.ts';
-import { truncate } from '../../../core/text-cleanup.ts';
+import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
 import { migrate, runShortTransaction } from '../../../platform/database/migrate.ts';

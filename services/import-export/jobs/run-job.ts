@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text, utf8 } from '../../../core/bytes.ts';
 import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.ts';
-import { truncate } from '../../../core/text-cleanup.ts';
+import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import { MIB } from '../../../core/units.ts';
 import { createAdminCalls, type AdminCalls } from '../../../platform/service/admin-calls.ts';
 import { EncryptedUploads } from '../../media/encrypted-uploads.ts';

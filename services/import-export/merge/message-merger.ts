@@ -3,7 +3,7 @@
  * in Parley, and the export (docs/decisions/0040-imports-keep-original-timestamps.md).
  */
 import { normalizeContent } from '../../../api/messages/normalize-content.ts';
-import { canonicalEmoji } from '../../../core/emoji-forms.ts';
+import { canonicalEmoji } from '../../../core/portable/text/emoji-forms.ts';
 import { getCodec, type Fields, type Plain } from '../../../proto/codec.ts';
 import type { ImportedRow } from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { ContentSchema, type TextMessage } from '../../../proto/gen/parley/v1/content_pb.ts';

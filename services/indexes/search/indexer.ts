@@ -9,7 +9,7 @@ import { groupBy, splitIntoChunks } from '../../../core/chunks.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';
-import { getSearchText } from '../../../core/search-normalization.ts';
+import { getSearchText } from '../../../core/portable/search/search-normalization.ts';
 import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
 import {
   BLOCK_ROWS,

@@ -3,7 +3,7 @@
  * prefixes. Older nodes keep writing and reading it until the upgrade is finished, so this version does not modify it
  * before then.
  */
-import { foldText } from '../../../core/name-search.ts';
+import { foldText } from '../../../core/portable/search/name-search.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
 import {
@@ -16,7 +16,7 @@ import {
 import { SCHEMA } from './search-schema.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
-/** The word-splitting rules from 0.2.0. Do not update them when core/search-normalization.ts changes. */
+/** The word-splitting rules from 0.2.0. Do not update them when core/portable/search/search-normalization.ts changes. */
 const UNSPACED =
   '\\p{sc=Han}\\p{sc=Hira}\\p{sc=Kana}\\p{sc=Thai}\\p{sc=Lao}\\p{sc=Khmr}\\p{sc=Mymr}';
 const WORD = new RegExp(

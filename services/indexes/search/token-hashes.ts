@@ -11,7 +11,7 @@ import {
   getSearchText,
   senderLabel,
   type SearchableMessage,
-} from '../../../core/search-normalization.ts';
+} from '../../../core/portable/search/search-normalization.ts';
 import type { HashSet } from './hash-set.ts';
 import { ShortHmac } from './short-hmac.ts';
 import { tokenizeQuery, tokenizeText, type TokenQuery } from './tokens.ts';

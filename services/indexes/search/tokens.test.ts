@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { findSnippet, parseQuery, toSearchableTexts } from '../../../core/message-query.ts';
-import { decodePercentEscapes } from '../../../core/search-normalization.ts';
+import {
+  findSnippet,
+  parseQuery,
+  toSearchableTexts,
+} from '../../../core/portable/search/message-query.ts';
+import { decodePercentEscapes } from '../../../core/portable/search/search-normalization.ts';
 import { SEARCH_CASES, textMessage } from '../../../core/testing/search-cases.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';

@@ -1,5 +1,5 @@
 /**
- * Computes the tokens that a text is indexed under, and the tokens that a query requires. If core/message-query.ts
+ * Computes the tokens that a text is indexed under, and the tokens that a query requires. If core/portable/search/message-query.ts
  * matches a form of a query term in a text, the text is guaranteed to contain all of that form's tokens. Changing the
  * tokens requires a new index format.
  *
@@ -7,7 +7,7 @@
  * last three characters plus a space. For scripts written without spaces, the tokens are every character and every pair
  * of characters.
  */
-import { parseQuery, type Form } from '../../../core/message-query.ts';
+import { parseQuery, type Form } from '../../../core/portable/search/message-query.ts';
 import {
   isLetterAt,
   isUnspaced,
@@ -15,7 +15,7 @@ import {
   JOINER,
   splitDistinctPieces,
   getSpellings,
-} from '../../../core/search-normalization.ts';
+} from '../../../core/portable/search/search-normalization.ts';
 
 /** Every term must match in at least one of its forms. A form can match only if all of its tokens are present. */
 export type TokenQuery<Token> = readonly (readonly (readonly Token[])[])[];

@@ -1,7 +1,7 @@
 /** Builds a plain-text email. Users' text never starts a line, so it cannot imitate a header, a link or the footer. */
-import { prefixSender } from '../../../core/i18n/catalog.ts';
-import { summarizeMessage } from '../../../core/message-summary.ts';
-import { truncate } from '../../../core/text-cleanup.ts';
+import { prefixSender } from '../../../core/portable/i18n/catalog.ts';
+import { summarizeMessage } from '../../../core/portable/messages/message-summary.ts';
+import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
 import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';

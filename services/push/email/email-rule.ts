@@ -1,5 +1,5 @@
 /** The Email column of the notification rules (docs/concepts/notifications.md). */
-import { isDirectMessage } from '../../../core/notification-rules.ts';
+import { isDirectMessage } from '../../../core/portable/messages/notification-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Notice, NoticeMember } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../../proto/gen/parley/v1/types_pb.ts';

@@ -2,7 +2,7 @@
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../../core/observe.ts';
-import { isQuietTime } from '../../../core/quiet-time.ts';
+import { isQuietTime } from '../../../core/portable/messages/quiet-time.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
 import type { Job } from '../../../platform/jobs/job.ts';

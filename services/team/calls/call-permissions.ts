@@ -2,7 +2,7 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
-import { resolveNotifyLevel } from '../../../core/notification-rules.ts';
+import { resolveNotifyLevel } from '../../../core/portable/messages/notification-rules.ts';
 import { isBot } from '../../../api/roles/bots.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { badField } from '../../../api/validation/field-errors.ts';

@@ -1,7 +1,7 @@
 /** Serves the Notifications methods: account-wide settings and the Activity list. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { QuietDay } from '../../../core/quiet-time.ts';
+import type { QuietDay } from '../../../core/portable/messages/quiet-time.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
 import { NOTIFICATION_RULES } from '../../../api/validation/notification-rules.ts';

@@ -3,7 +3,7 @@ import { COMMAND_KIND } from '../../../core/command.ts';
 import { ROLE } from '../../../core/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
-import { toSingleLine, truncate } from '../../../core/text-cleanup.ts';
+import { toSingleLine, truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { Content } from '../../../api/methods/contract.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';

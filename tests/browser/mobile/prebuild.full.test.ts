@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
-import { LANGUAGES } from '../../../core/i18n/languages.ts';
+import { LANGUAGES } from '../../../core/portable/i18n/languages.ts';
 import { APP, installApp, runInApp } from './app-build.ts';
 
 const INPUTS = [
@@ -17,13 +17,13 @@ const INPUTS = [
   'notification-icon.png',
   'modules',
   'plugins',
-  'src/i18n/languages.ts',
+  '../../core/portable/i18n/languages.ts',
   '../web/public/icon-maskable.png',
 ];
 
 describe("the mobile app's native projects", () => {
   let folder = '';
-  const locate = (path: string): string => join(folder, 'mobile', path);
+  const locate = (path: string): string => join(folder, 'clients/mobile', path);
   const read = (path: string): string => readFileSync(locate(path), 'utf8');
 
   before(async () => {

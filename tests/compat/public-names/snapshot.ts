@@ -1,6 +1,6 @@
 /** Collects the public names from the source, and reads and extends the committed snapshot. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { REASONS } from '../../../core/reasons.ts';
+import { REASONS } from '../../../core/portable/reasons.ts';
 import { createConfigCommand } from '../../../platform/config/config.ts';
 import { listFlags, listJsonKeys, loadCommands } from './cli-names.ts';
 import {

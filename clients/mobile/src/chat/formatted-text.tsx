@@ -7,7 +7,7 @@ import { findShortLinks } from '@parley/sdk/short-links';
 import { createContext, useContext, useMemo } from 'react';
 import { Platform, ScrollView, StyleSheet, Text, type TextStyle, View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
-import { canReorder } from '../i18n/catalog.ts';
+import { canReorder } from '@parley/sdk/portable/i18n/catalog';
 import { language } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';

@@ -7,7 +7,7 @@ import { Avatar, useName } from '../account/avatar.tsx';
 import { summarize } from '../chat/content.ts';
 import { OnlineDot } from '../chat/presence.tsx';
 import { Receipt } from '../chat/receipt.tsx';
-import { prefixSender } from '../i18n/catalog.ts';
+import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { strings } from '../i18n/strings.ts';
 import { useTitle } from '../account/use-title.ts';
 import { useRoutes } from '../routes.ts';

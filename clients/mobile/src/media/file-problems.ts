@@ -1,7 +1,7 @@
 /** Explains why a file could not be chosen, sent or opened. */
 import { ClientError, type Reason } from '@parley/sdk';
 import { formatBytes } from '@parley/sdk/internal';
-import { isolate } from '../i18n/catalog.ts';
+import { isolate } from '@parley/sdk/portable/i18n/catalog';
 import { language, strings } from '../i18n/strings.ts';
 import { describeError } from '../ui/errors.ts';
 

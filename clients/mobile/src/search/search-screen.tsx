@@ -6,7 +6,7 @@ import { useClient, useConnection, useInfo, useMe, useStore } from '@parley/sdk/
 import { useEffect, useMemo, useState } from 'react';
 import { FlatList, Pressable, StyleSheet, Text, View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';
-import { isolate } from '../i18n/catalog.ts';
+import { isolate } from '@parley/sdk/portable/i18n/catalog';
 import { language, strings } from '../i18n/strings.ts';
 import { SearchField } from '../ui/search-field.tsx';
 import { useTitle } from '../account/use-title.ts';

@@ -1,6 +1,6 @@
 /** The layout's direction. A phone takes it from the system, and the web build takes it from the language. */
 import { I18nManager, Platform } from 'react-native';
-import { getDirection } from '../i18n/languages.ts';
+import { getDirection } from '@parley/sdk/portable/i18n/languages';
 import { language } from '../i18n/strings.ts';
 
 const isWeb = Platform.OS === 'web';

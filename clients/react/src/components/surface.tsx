@@ -22,7 +22,7 @@ import { useChatState } from './chat-provider.tsx';
 import { preloadForOffline } from './preload.ts';
 import { NotConnected } from './problems.tsx';
 import { getStyleSheet } from './shadow-styles.ts';
-import { LANGUAGES } from '../i18n/languages.ts';
+import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 import { getLanguage } from '../i18n/strings.ts';
 
 export interface BoxProps {

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
 import { compileLanguage } from '../i18n/english.ts';
-import { matchLanguage } from '../i18n/languages.ts';
+import { matchLanguage } from '@parley/sdk/portable/i18n/languages';
 import { importMessages, setLanguage, type Translation } from '../i18n/strings.ts';
 import { useEffectEvent } from '../ui/use-effect-event.ts';
 

@@ -1,5 +1,5 @@
 /** The element's own markup: the bubble's button and dialog, and the status that appears until the chat has loaded. */
-import { LANGUAGES, matchLanguage } from '../i18n/languages.ts';
+import { LANGUAGES, matchLanguage } from '@parley/sdk/portable/i18n/languages';
 import type { Strings } from '../i18n/strings.ts';
 import styles from './frame.css?inline';
 import { isImeKey } from '../ui/ime.ts';

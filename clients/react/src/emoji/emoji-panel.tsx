@@ -3,7 +3,7 @@ import { useMe } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
-import { canonicalEmoji } from '../text/emoji-forms.ts';
+import { canonicalEmoji } from '@parley/sdk/portable/text/emoji-forms';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
 import { loadStandardEmoji, searchEmoji, type StandardEmoji } from './picker-data.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
 import { formatSize } from '../text/file-size.ts';
-import { compileCatalog } from './catalog.ts';
+import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
 import { compileLanguage, ENGLISH } from './english.ts';
-import { matchLanguage } from './languages.ts';
+import { matchLanguage } from '@parley/sdk/portable/i18n/languages';
 import { setLanguage, strings, type Translation } from './strings.ts';
 
 function select(language: string, overrides?: Translation): void {

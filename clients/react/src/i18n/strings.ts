@@ -1,5 +1,5 @@
 /** The UI strings in the page's language. */
-import { mergeStrings } from './catalog.ts';
+import { mergeStrings } from '@parley/sdk/portable/i18n/catalog';
 import type { Messages } from './messages.gen.ts';
 
 export type Strings = Messages;

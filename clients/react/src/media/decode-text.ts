@@ -1,5 +1,5 @@
 /** Decodes the start of a file that may have been saved by any tool. */
-import { chooseEncoding } from './likely-encoding.ts';
+import { chooseEncoding } from '@parley/sdk/portable/text/likely-encoding';
 
 const BYTE_ORDER_MARKS: readonly (readonly [string, ...number[]])[] = [
   ['utf-8', 0xef, 0xbb, 0xbf],

@@ -1,6 +1,6 @@
 /** Downscales images before upload. Redrawing an image strips its location, camera and other metadata. */
 import type { OutgoingFile } from '@parley/sdk';
-import { IMAGE_HEAD_BYTES, isAnimatedImage } from './animated-image.ts';
+import { IMAGE_HEAD_BYTES, isAnimatedImage } from '@parley/sdk/portable/media/animated-image';
 import {
   computePreviewSize,
   computeThumbnailSize,

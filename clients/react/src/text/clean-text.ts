@@ -1,5 +1,5 @@
 /** Cleans typed or pasted text so that it can be sent. */
-import { isBlank, normalizeLineEnds } from './text-cleanup.ts';
+import { isBlank, normalizeLineEnds } from '@parley/sdk/portable/text/text-cleanup';
 
 /** Invisible characters that the server rejects. They can come from terminal output or corrupted text that was pasted in. */
 // oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose

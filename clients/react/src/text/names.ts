@@ -1,6 +1,6 @@
 /** Formats user names for display and detects names that look alike. */
 import { SYSTEM_USER_ID, type User } from '@parley/sdk';
-import { isolate } from '../i18n/catalog.ts';
+import { isolate } from '@parley/sdk/portable/i18n/catalog';
 import { getLanguage, strings } from '../i18n/strings.ts';
 
 /** Returns the display name, falling back to the username, or '' if neither is known yet. */

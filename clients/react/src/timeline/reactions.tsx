@@ -3,7 +3,7 @@ import type { MessageRow } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { useLayout } from '../ui/layout.ts';
-import { chooseReactionForm } from '../text/emoji-forms.ts';
+import { chooseReactionForm } from '@parley/sdk/portable/text/emoji-forms';
 import { strings } from '../i18n/strings.ts';
 
 const QUICK_REACTIONS = {

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { formatCallDuration, parseCallMessage } from '../protocol/call-record.ts';
-import { ENGLISH_LABELS, summarizeMessage } from '../protocol/message-summary.ts';
+import {
+  formatCallDuration,
+  parseCallMessage,
+} from '../../../../core/portable/messages/call-record.ts';
+import {
+  ENGLISH_LABELS,
+  summarizeMessage,
+} from '../../../../core/portable/messages/message-summary.ts';
 import { toQuote } from '../views/timeline-rows.ts';
 import { createCallMessage } from './call-message.ts';
 

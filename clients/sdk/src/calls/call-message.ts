@@ -1,6 +1,10 @@
 /** The messages that record a call. They have English text for exports and older clients. */
 import type { Content } from '../message-interface.ts';
-import { CALL_SCHEMA, type CallMessage, formatCallDuration } from '../protocol/call-record.ts';
+import {
+  CALL_SCHEMA,
+  type CallMessage,
+  formatCallDuration,
+} from '../../../../core/portable/messages/call-record.ts';
 
 export function createCallMessage({ event, video, seconds }: CallMessage): Content {
   const kind = video ? 'video' : 'voice';

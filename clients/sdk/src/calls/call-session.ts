@@ -17,7 +17,7 @@ import type {
   JoinOptions,
   Participant,
 } from './call-interface.ts';
-import type { CallMessage } from '../protocol/call-record.ts';
+import type { CallMessage } from '../../../../core/portable/messages/call-record.ts';
 import { createCallMessage } from './call-message.ts';
 import { coalesce } from './coalesce.ts';
 import { LocalMedia } from './local-media.ts';

@@ -1,5 +1,5 @@
 import { ClientError } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 
 /**
  * - `offline`: the device has no network, or a server that worked earlier is unavailable.

@@ -11,7 +11,7 @@
 import type { Phase } from '../client-interface.ts';
 import { toKnownReason } from '../protocol/errors.ts';
 import type { EventContext } from '../host.ts';
-import { REASONS, type Reason } from '../protocol/reasons.ts';
+import { REASONS, type Reason } from '../../../../core/portable/reasons.ts';
 
 const SLOW_MS = 5_000;
 /** Once a connection has lasted this long, the failure count is reset. */

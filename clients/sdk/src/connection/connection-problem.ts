@@ -2,7 +2,7 @@
 import type { Client, ConnectionState } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import { ClientError, shouldRetryLater } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, type Store } from '../store.ts';
 import { checkServer, createOfflineError, isDeviceOffline } from './check-server.ts';
 import { ConnectionError, SIGNED_OUT } from './connection-error.ts';

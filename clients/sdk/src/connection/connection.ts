@@ -14,7 +14,7 @@ import {
 import type { ClientFrame, Ready, ServerFrame, Tokens, WireError } from '../protocol/contract.ts';
 import { ClientError, toClientError, toKnownReason, getReason } from '../protocol/errors.ts';
 import { type HostPort, createEventContext } from '../host.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { Gateways } from './gateways.ts';
 import { type Attempt, getAttemptTimeoutMs } from './attempt.ts';

@@ -4,7 +4,7 @@
  */
 import type { ClientFrame, ServerFrame, WireError } from '../protocol/contract.ts';
 import { ClientError, toClientError } from '../protocol/errors.ts';
-import { REASONS } from '../protocol/reasons.ts';
+import { REASONS } from '../../../../core/portable/reasons.ts';
 import { takeBatch } from './frame-batch.ts';
 import type { TransportConnection, TransportEvents } from './transport.ts';
 

@@ -14,7 +14,7 @@ import type {
 } from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { lockedError } from './account-keys.ts';
 import { type ChainOptions, CommitChain, formatPosition } from './commit-chain.ts';
 import { getVerifiedPeer } from './direct-peer.ts';

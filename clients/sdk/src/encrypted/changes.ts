@@ -12,7 +12,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import { applyControl, applyReaction } from '../log/message-merge.ts';
-import { canonicalEmoji } from '../protocol/emoji-forms.ts';
+import { canonicalEmoji } from '../../../../core/portable/text/emoji-forms.ts';
 import { findVotedOption, getVoteEmoji, parseVote, type Poll } from '../protocol/poll.ts';
 
 type ReactionRows = readonly (readonly [emoji: string, row: number])[];

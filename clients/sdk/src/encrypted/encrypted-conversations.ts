@@ -17,7 +17,7 @@ import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../pr
 import { listMediaIds } from '../protocol/message-files.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import { Cell } from '../store.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';

@@ -9,7 +9,11 @@ import type { MessageRef } from '../message-interface.ts';
 import type { Body, ConversationId, UserId } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { isBlank, toSingleLine, normalizeLineEnds } from '../protocol/text-cleanup.ts';
+import {
+  isBlank,
+  toSingleLine,
+  normalizeLineEnds,
+} from '../../../../core/portable/text/text-cleanup.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 
 export interface UpdateRequest {

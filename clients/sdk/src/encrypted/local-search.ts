@@ -9,13 +9,13 @@ import {
   parseQuery,
   type SearchableText,
   toSearchableTexts,
-} from '../protocol/message-query.ts';
+} from '../../../../core/portable/search/message-query.ts';
 import {
   isMedia,
   isOfKind,
   type SearchableMessage,
   type SearchKind,
-} from '../protocol/search-normalization.ts';
+} from '../../../../core/portable/search/search-normalization.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 
 export interface SearchRequest {

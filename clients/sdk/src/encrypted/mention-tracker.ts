@@ -4,7 +4,10 @@
  */
 import { isThreadOnly } from '../log/thread-summary.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import { countsAsMention, mentionsByName } from '../protocol/mention-entities.ts';
+import {
+  countsAsMention,
+  mentionsByName,
+} from '../../../../core/portable/messages/mention-entities.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import { MENTIONS_MAX, recordMention, type SealedRecord } from './sealed-records.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { Attachment, Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
-import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
+import { findGraphemeStart, toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
 import { REPORTED_SPANS_MAX } from './sealed-records.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
 import type { ThreadFields } from '../protocol/thread-contract.ts';

@@ -1,7 +1,7 @@
 /** Determines how much of a user's data must be removed from this device. */
 import type { HostPort } from '../host.ts';
 import type { UserId } from '../protocol/contract.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { requestJson } from '../protocol/rest-request.ts';
 
 /** `all` includes the drafts, unsent messages and encryption keys, which exist nowhere else. */

@@ -1,4 +1,4 @@
-import { matchesName } from '../protocol/name-search.ts';
+import { matchesName } from '../../../../core/portable/search/name-search.ts';
 import { foldName } from '../markup.ts';
 
 /** Whether to suggest a name for the text after `@` or `#`. Final punctuation may end the sentence, so it must match exactly. */

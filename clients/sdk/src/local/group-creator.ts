@@ -12,7 +12,7 @@ import type { LocalGroup } from '../views/info.ts';
 import { groupConversationId } from '../protocol/ids.ts';
 import { parseInviteCode } from '../protocol/invite-code.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { toSingleLine } from '../protocol/text-cleanup.ts';
+import { toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
 import type { LocalState } from './local-state.ts';
 import type { ViewContext } from '../views/view-context.ts';
 

@@ -10,7 +10,7 @@ import { getReason } from '../protocol/errors.ts';
 import type { HostPort } from '../host.ts';
 import type { PendingHide } from '../log/hidden-messages.ts';
 import type { LocalState } from './local-state.ts';
-import { REASONS } from '../protocol/reasons.ts';
+import { REASONS } from '../../../../core/portable/reasons.ts';
 
 const RETRY_MS = 5_000;
 /** The longest timer delay that is safe to use. If a mute ends later than this, it is checked again when the timer fires. */

@@ -20,7 +20,7 @@ import type {
   SyncConversationAnswer,
   UserId,
 } from '../protocol/contract.ts';
-import { countsAsMention } from '../protocol/mention-entities.ts';
+import { countsAsMention } from '../../../../core/portable/messages/mention-entities.ts';
 import { ConversationReceipts, type Watermarks } from './conversation-receipts.ts';
 import { isHidden } from './hidden-messages.ts';
 import type { Messages } from '../sync/message-batch.ts';

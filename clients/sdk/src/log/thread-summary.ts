@@ -3,7 +3,7 @@
  * because the `changeSequence` of an encrypted message is local to the device.
  */
 import type { Body, LogRow, Message, UserId } from '../protocol/contract.ts';
-import { mentionsByName } from '../protocol/mention-entities.ts';
+import { mentionsByName } from '../../../../core/portable/messages/mention-entities.ts';
 import type { ThreadFields, ThreadUpdate } from '../protocol/thread-contract.ts';
 
 const PARTICIPANTS_MAX = 5;

@@ -3,10 +3,10 @@
  * have a single style. The work is linear in the message's size, and a budget bounds the result.
  */
 import type { Entity } from '../protocol/contract.ts';
-import { divideFormattedClusters } from './long-clusters.ts';
+import { divideFormattedClusters } from '../../../../core/portable/text/long-clusters.ts';
 import { EntityIndex, type Layer, type Span } from './entity-index.ts';
 import type { LinkFinder } from './links.ts';
-import { LINE_MARKERS } from './parser.ts';
+import { LINE_MARKERS } from '../../../../core/portable/markup/parser.ts';
 import { COST, type Rendering, type Segment, splitSegments } from './segments.ts';
 import { type Alignment, findTable, type Table } from './table.ts';
 

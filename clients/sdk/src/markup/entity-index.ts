@@ -1,6 +1,6 @@
 /** Looks up entities by position in constant time, however many there are and however they overlap. */
 import type { Entity, Text } from '../protocol/contract.ts';
-import { HEADING_MARKER } from './parser.ts';
+import { HEADING_MARKER } from '../../../../core/portable/markup/parser.ts';
 
 export interface Span {
   readonly from: number;

@@ -1,5 +1,5 @@
 /** Renders formatted text on one line without line prefixes, for screen readers. */
-import { divideClusters } from './long-clusters.ts';
+import { divideClusters } from '../../../../core/portable/text/long-clusters.ts';
 import { type Block, toBlocks, type FormattedText } from './blocks.ts';
 
 export interface InlineSegment {

@@ -16,7 +16,7 @@ import {
   withoutQuotedGroupMentions,
   writeInline,
   writeMarkup,
-} from './parser.ts';
+} from '../../../../core/portable/markup/parser.ts';
 
 export interface ParsedMarkup {
   readonly body: string;

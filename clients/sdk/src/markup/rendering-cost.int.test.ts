@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../test/test-seed.ts';
 import { type Block, toBlocks } from './blocks.ts';
-import { toSummaryParts } from '../protocol/message-summary.ts';
+import { toSummaryParts } from '../../../../core/portable/messages/message-summary.ts';
 import { parseMarkup, toMarkup } from './markup.ts';
 import type { Segment } from './segments.ts';
 

@@ -1,6 +1,6 @@
 /** Types for the attachments that an application provides, and the interface that the client expects from the media module. */
 import type { Attachment } from '../protocol/contract.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 
 /** A file to attach to a message. Its metadata is shown immediately to both the sender and the recipients. */
 export interface OutgoingFile {

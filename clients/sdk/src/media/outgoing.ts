@@ -1,7 +1,7 @@
 /** Builds a message's attachment metadata before its files are uploaded. */
 import type { Content } from '../message-interface.ts';
 import type { Attachment } from '../protocol/contract.ts';
-import { toSingleLine } from '../protocol/text-cleanup.ts';
+import { toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
 import type { OutgoingFile } from './media-interface.ts';
 
 export function withFiles(content: Content, files: readonly OutgoingFile[] | undefined): Content {

@@ -1,7 +1,7 @@
 /** Chooses the file that represents a photo until it is opened, and limits what a sender can make readers download. */
 import type { Attachment } from '../protocol/contract.ts';
 import { getReason } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 
 const THUMBNAIL_BYTES_MAX: number = 256 * 1024;
 /** The largest photo that is downloaded in place of a thumbnail. */

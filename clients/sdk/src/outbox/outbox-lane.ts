@@ -22,7 +22,7 @@ import {
   getDependencies,
 } from './outbox-entry.ts';
 import { type PendingSend, QUEUED_MS_MAX } from './pending-send.ts';
-import { REASONS } from '../protocol/reasons.ts';
+import { REASONS } from '../../../../core/portable/reasons.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 
 /** If there is no response for this long, the outcome is treated as unknown and the send is retransmitted. */

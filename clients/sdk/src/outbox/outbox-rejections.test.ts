@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { OutboxScript } from '../../test/outbox-script.ts';
-import { REASONS, type Reason, type Retry } from '../protocol/reasons.ts';
+import { REASONS, type Reason, type Retry } from '../../../../core/portable/reasons.ts';
 
 /** Permanent errors: the target is gone or never existed, or a deadline has passed. */
 const REFUSED_FOR_GOOD: Reason[] = [

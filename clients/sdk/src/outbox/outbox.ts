@@ -22,7 +22,7 @@ import {
   toRejection,
   getRetryAfterMs,
 } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { type HostPort, createEventContext } from '../host.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import {

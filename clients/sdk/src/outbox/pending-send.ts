@@ -1,7 +1,7 @@
 /** A pending send, which consists of its stored entry and any in-memory state built up since the client started. */
 import type { SendState } from '../message-interface.ts';
 import type { EventContext } from '../host.ts';
-import { REASONS } from '../protocol/reasons.ts';
+import { REASONS } from '../../../../core/portable/reasons.ts';
 import { type OutboxEntry, withoutNumber, withContent } from './outbox-entry.ts';
 import type { OutboxEvent } from './outbox-events.ts';
 

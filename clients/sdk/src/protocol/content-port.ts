@@ -6,7 +6,7 @@
 import type { Key } from '../message-interface.ts';
 import type { Body, ConversationId, Text } from './contract.ts';
 import { ClientError } from './errors.ts';
-import type { Reason } from './reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 
 export interface EncryptOptions {
   /** The message's client-assigned ID, which is visible to other users. */

@@ -4,7 +4,7 @@
  * kinds are ignored.
  */
 import type { Poll } from './poll.ts';
-import type { Reason } from './reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { ThreadFields, ThreadSummary, ThreadUpdate } from './thread-contract.ts';
 
 declare const brand: unique symbol;

@@ -1,6 +1,6 @@
 /** Errors and failures. Each has a reason from the protocol's table (reasons.ts). */
 import type { WireError } from './contract.ts';
-import { REASONS, type Reason } from './reasons.ts';
+import { REASONS, type Reason } from '../../../../core/portable/reasons.ts';
 
 export class ClientError extends Error {
   readonly reason: Reason;

@@ -1,19 +1,17 @@
 /**
- * An ID is `<prefix>_` followed by the 16 bytes of a UUID, encoded as 26 lowercase Crockford base32 characters.
  * Conversation IDs are derived deterministically, so a direct conversation or group has an ID before any server knows
  * about it.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
+import { decodeId, ID_ALPHABET, ID_BYTES } from '../../../../core/portable/id-format.ts';
 import type { ConversationId, UserId } from './contract.ts';
 import { ClientError } from './errors.ts';
 import { writeTime } from './uuid.ts';
 
+export { decodeId };
+
 /** The author of system messages and of the changes that an application's backend makes. It is never a member. */
 export const SYSTEM_USER_ID: UserId = 'usr_0000000000e008003kf5sq8sbd';
-
-const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
-const ID_BYTES = 16;
-const TEXT_CHARS = 26;
 
 export function encodeId(prefix: string, raw: Uint8Array): string {
   let text = `${prefix}_`;
@@ -24,31 +22,10 @@ export function encodeId(prefix: string, raw: Uint8Array): string {
     bits += 8;
     while (bits >= 5) {
       bits -= 5;
-      text += ALPHABET[(buffer >>> bits) & 31];
+      text += ID_ALPHABET[(buffer >>> bits) & 31];
     }
   }
   return text;
-}
-
-/** Returns an ID's bytes, or undefined if the text is not a valid ID with this prefix. */
-export function decodeId(prefix: string, text: string): Uint8Array | undefined {
-  const start = prefix.length + 1;
-  if (text.length !== start + TEXT_CHARS || !text.startsWith(`${prefix}_`)) return undefined;
-  const raw = new Uint8Array(ID_BYTES);
-  let buffer = 0;
-  let bits = -2;
-  let at = 0;
-  for (let i = start; i < text.length; i++) {
-    const digit = ALPHABET.indexOf(text[i] ?? '?');
-    if (digit < 0 || (i === start && digit > 7)) return undefined;
-    buffer = ((buffer << 5) | digit) & 0x1fff;
-    bits += 5;
-    if (bits >= 8) {
-      bits -= 8;
-      raw[at++] = buffer >>> bits;
-    }
-  }
-  return raw;
 }
 
 export function isId(prefix: string, text: string): boolean {

@@ -3,7 +3,7 @@
  * Mac OS. This happens before the message is stored locally, so that the displayed text matches what is sent.
  */
 import type { Content } from '../message-interface.ts';
-import { remapRanges, normalizeLineEnds } from './text-cleanup.ts';
+import { remapRanges, normalizeLineEnds } from '../../../../core/portable/text/text-cleanup.ts';
 
 export function normalizeContent(content: Content): Content {
   const { text, fallback } = content;

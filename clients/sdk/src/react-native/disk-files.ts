@@ -2,7 +2,10 @@
 import { platformHost } from '../host.ts';
 import type { FilePlace, OpenOptions } from '../media/download.ts';
 import type { StoredFile } from '../media/file-store.ts';
-import { findImageLocation, findVideoLocation } from '../media/location-metadata.ts';
+import {
+  findImageLocation,
+  findVideoLocation,
+} from '../../../../core/portable/media/location-metadata.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import type { MediaPort, MediaServer, OutgoingFile } from '../media/media-interface.ts';
 import type { PutPart } from '../media/put-part.ts';

@@ -1,7 +1,7 @@
 /** Starts the SDK for a user who signs in to Parley itself, and erases the user's data at sign-out. */
 import { type Auth, createAuth, type SessionStore, type StoredSession } from '../auth.ts';
 import { ClientError } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { assertModules } from './native-modules.ts';
 import { installPolyfills } from './polyfills.ts';
 import { createSecureItem } from './secure-item.ts';

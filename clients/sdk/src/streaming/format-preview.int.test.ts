@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { createRandom, type Random } from '../../test/random.ts';
 import { TEST_SEED } from '../../test/test-seed.ts';
 import { toBlocks } from '../markup/blocks.ts';
-import { convertPlainMarkdown } from '../markup/dialects.ts';
+import { convertPlainMarkdown } from '../../../../core/portable/markup/dialects.ts';
 import type { Text } from '../protocol/contract.ts';
 import { formatPreview } from './format-preview.ts';
 

@@ -2,10 +2,10 @@
  * Formats unfinished Markdown so that the displayed text only grows. It closes open code and emphasis, and holds back an
  * ending whose meaning depends on what follows. The server's converter does the rest.
  */
-import { convertPlainMarkdown } from '../markup/dialects.ts';
-import { findOpenDelimiters } from '../markup/parser.ts';
+import { convertPlainMarkdown } from '../../../../core/portable/markup/dialects.ts';
+import { findOpenDelimiters } from '../../../../core/portable/markup/parser.ts';
 import type { Text } from '../protocol/contract.ts';
-import { normalizeLineEnds } from '../protocol/text-cleanup.ts';
+import { normalizeLineEnds } from '../../../../core/portable/text/text-cleanup.ts';
 
 const FENCE = /^[ \t]*(`{3,}|~{3,}(?!~))[^`]*$/;
 /** The converter also accepts a fence after other text, such as a list marker. */

@@ -1,10 +1,10 @@
 /** Sends a bot's text as a preview while it is written, and then as a message. */
 import type { Conversation } from '../conversation-interface.ts';
-import { convertPlainMarkdown } from '../markup/dialects.ts';
+import { convertPlainMarkdown } from '../../../../core/portable/markup/dialects.ts';
 import type { Accepted, MessageRef } from '../message-interface.ts';
 import { getRetryAfterMs, isPermanentError } from '../protocol/errors.ts';
 import type { MethodResponses } from '../protocol/methods.ts';
-import { isBlank } from '../protocol/text-cleanup.ts';
+import { isBlank } from '../../../../core/portable/text/text-cleanup.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { KeyedSendOptions, LiveConversation } from '../views/conversation.ts';
 import type { ViewContext } from '../views/view-context.ts';

@@ -15,7 +15,7 @@ import type {
   User,
   WireError,
 } from '../protocol/contract.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 

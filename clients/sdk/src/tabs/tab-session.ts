@@ -1,6 +1,6 @@
 /** Routes the messages of other tabs, and switches this tab between leading and following. Loaded on demand. */
 import type { Outbox } from '../outbox/outbox.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { ChannelLike } from './channel-locks.ts';
 import { isRevocation } from '../erasure/check-session.ts';

@@ -21,7 +21,7 @@ import type {
 import type { ConversationId, Message, Reactor, Sequence, UserId } from '../protocol/contract.ts';
 import { normalizeContent, omitUnsupported } from '../protocol/normalize-content.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
-import { chooseReactionForm } from '../protocol/emoji-forms.ts';
+import { chooseReactionForm } from '../../../../core/portable/text/emoji-forms.ts';
 import type { AttachedTimeline, ViewContext } from './view-context.ts';
 import { getRecipient } from '../local/local-directs.ts';
 import type { SavedDraft } from '../local/draft.ts';

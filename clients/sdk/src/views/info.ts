@@ -13,7 +13,7 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import { notifyLevel } from './notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';
 import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
 import { isThreadOnly } from '../log/thread-summary.ts';

@@ -3,7 +3,7 @@
  * timestamp, and are followed by the user's pending messages in the order they were written. Unchanged rows keep their
  * object identity, so a view only re-renders the rows that changed.
  */
-import { CALL_SCHEMA } from '../protocol/call-record.ts';
+import { CALL_SCHEMA } from '../../../../core/portable/messages/call-record.ts';
 import type {
   HoleRow,
   MessageRef,

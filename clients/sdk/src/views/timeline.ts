@@ -9,7 +9,7 @@ import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { isCountable, pickNewer } from '../log/message-merge.ts';
 import { findWindowHoles, type Span, findSpan } from '../log/ranges.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { getRowKey, RowBuilder, type RowsInput } from './timeline-rows.ts';
 import { unreadCount } from '../log/unread.ts';

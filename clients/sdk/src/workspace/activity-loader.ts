@@ -6,7 +6,10 @@ import type { Client } from '../client-interface.ts';
 import type { Info } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
-import { findMention, type MentionKind } from '../protocol/notification-rules.ts';
+import {
+  findMention,
+  type MentionKind,
+} from '../../../../core/portable/messages/notification-rules.ts';
 import { isShallowEqual } from '../store.ts';
 import { getVisibility, type Visibility } from './visibility.ts';
 import { callServer } from '../protocol/server-calls.ts';

@@ -3,7 +3,7 @@ import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import { getReason } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';

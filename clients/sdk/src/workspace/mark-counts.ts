@@ -8,7 +8,7 @@ import { isCountable } from '../log/message-merge.ts';
 import { findSpan } from '../log/ranges.ts';
 import { isThreadOnly } from '../log/thread-summary.ts';
 import type { Message } from '../protocol/contract.ts';
-import { countsAsMention } from '../protocol/mention-entities.ts';
+import { countsAsMention } from '../../../../core/portable/messages/mention-entities.ts';
 import type { UnreadMark } from '../views/marked-unread.ts';
 
 type Counts = Pick<UnreadMark, 'count' | 'mentions'>;

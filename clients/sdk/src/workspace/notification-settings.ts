@@ -1,8 +1,8 @@
 /** The account's notification settings, kept in sync between devices. */
 import type { Client } from '../client-interface.ts';
 import { isPermanentError } from '../protocol/errors.ts';
-import type { NotifyLevel } from '../protocol/notification-rules.ts';
-import type { QuietDay } from '../protocol/quiet-time.ts';
+import type { NotifyLevel } from '../../../../core/portable/messages/notification-rules.ts';
+import type { QuietDay } from '../../../../core/portable/messages/quiet-time.ts';
 import { Cell, type Store } from '../store.ts';
 import { type HostPort, platformHost } from '../host.ts';
 import { watchTopic } from './account-summary.ts';

@@ -13,8 +13,8 @@ import {
   type NotifyLevel,
   resolveNotifyLevel,
   shouldNotify,
-} from '../protocol/notification-rules.ts';
-import { isQuietTime } from '../protocol/quiet-time.ts';
+} from '../../../../core/portable/messages/notification-rules.ts';
+import { isQuietTime } from '../../../../core/portable/messages/quiet-time.ts';
 import { callSafely, Cell, type Store } from '../store.ts';
 import { type ActivityItem, ActivityLoader, getActivityKey } from './activity-loader.ts';
 import {

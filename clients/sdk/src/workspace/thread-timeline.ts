@@ -9,7 +9,7 @@ import { findHoles, type Span } from '../log/ranges.ts';
 import { getThreadFields } from '../log/thread-summary.ts';
 import type { Message, Sequence } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
-import type { Reason } from '../protocol/reasons.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';

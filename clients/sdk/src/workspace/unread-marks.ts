@@ -8,7 +8,7 @@ import type { Engine } from '../engine.ts';
 import type { MessageRow } from '../message-interface.ts';
 import type { Sequence } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
-import { findMention } from '../protocol/notification-rules.ts';
+import { findMention } from '../../../../core/portable/messages/notification-rules.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { type UnreadMark, withUnreadMark } from '../views/marked-unread.ts';
 import { MarkCounts } from './mark-counts.ts';

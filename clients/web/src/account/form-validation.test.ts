@@ -8,7 +8,7 @@ import {
   parsePolicy,
   readUsernameParam,
 } from '@parley/sdk/internal';
-import { compileCatalog } from '@parley/react/internal/i18n/catalog.ts';
+import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
 import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
 import { setLanguage } from '@parley/react/internal/i18n/strings.ts';
 import messages from '../i18n/messages/en.json' with { type: 'json' };

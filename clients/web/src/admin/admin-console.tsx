@@ -22,7 +22,7 @@ import { Reports } from './reports.tsx';
 import { adminStrings, useLayoutStrings } from './admin-strings.ts';
 import { Server } from './server.tsx';
 import { Trace } from './trace.tsx';
-import { getDirection } from '@parley/react/internal/i18n/languages.ts';
+import { getDirection } from '@parley/sdk/portable/i18n/languages';
 
 export { loadAdminStrings } from './admin-strings.ts';
 

@@ -1,5 +1,5 @@
 /** The console's strings, in the page's language. They are bundled with the console, because few users open it. */
-import { mergeStrings } from '@parley/react/internal/i18n/catalog.ts';
+import { mergeStrings } from '@parley/sdk/portable/i18n/catalog';
 import { MESSAGE_COUNT, type Messages } from '../i18n/console.gen.ts';
 import { loadCatalog } from '../i18n/load-catalog.ts';
 import { useCachedLayout } from '../settings/layout-cache.ts';

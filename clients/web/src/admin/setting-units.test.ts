@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { LANGUAGES } from '@parley/react/internal/i18n/languages.ts';
+import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 import { formatQuantity, parseQuantity } from './setting-units.ts';
 
 const CONSOLE_LANGUAGES = Object.keys(LANGUAGES).filter((id) =>

@@ -1,4 +1,4 @@
-import { compileCatalog, compileWithEnglish } from '@parley/react/internal/i18n/catalog.ts';
+import { compileCatalog, compileWithEnglish } from '@parley/sdk/portable/i18n/catalog';
 
 /** The languages that this page has downloaded. */
 export const loadedLanguages = new Set<string>();

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { compileCatalog, mergeStrings } from '@parley/react/internal/i18n/catalog.ts';
+import { compileCatalog, mergeStrings } from '@parley/sdk/portable/i18n/catalog';
 import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
 import type { Messages } from './console.gen.ts';
 import deAdmin from './console/de.json' with { type: 'json' };
@@ -50,7 +50,7 @@ describe('languages', () => {
     ).join('\n');
     // The SDK's message summary receives the strings as its labels.
     const summary = readFileSync(
-      new URL('../../../../core/message-summary.ts', import.meta.url),
+      new URL('../../../../core/portable/messages/message-summary.ts', import.meta.url),
       'utf8',
     );
     const readers = code + summary.replaceAll('labels.', 'strings.');

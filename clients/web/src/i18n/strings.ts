@@ -1,5 +1,5 @@
 /** The UI strings in the user's language. They extend the strings of `@parley/react`. */
-import { getDirection, LANGUAGES, matchLanguage } from '@parley/react/internal/i18n/languages.ts';
+import { getDirection, LANGUAGES, matchLanguage } from '@parley/sdk/portable/i18n/languages';
 import { MESSAGE_COUNT as SHARED_COUNT } from '@parley/react/internal/i18n/messages.gen.ts';
 import * as shared from '@parley/react/internal/i18n/strings.ts';
 import { loadCatalog } from './load-catalog.ts';

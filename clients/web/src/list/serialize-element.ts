@@ -1,5 +1,5 @@
 /** Serializes page elements so that they can be stored and rendered again. */
-import { truncate } from '@parley/react/internal/text/text-cleanup.ts';
+import { truncate } from '@parley/sdk/portable/text/text-cleanup';
 import type { SerializedNode } from './snapshot.ts';
 
 /** How much of an element to serialize: all of it, just the element without its children, or nothing. */

@@ -11,7 +11,7 @@ import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { getTitle } from '@parley/react/internal/chat/use-title.ts';
-import { prefixSender } from '@parley/react/internal/i18n/catalog.ts';
+import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';

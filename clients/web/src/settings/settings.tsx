@@ -27,7 +27,7 @@ import { Password } from './password.tsx';
 import { Sessions } from './sessions.tsx';
 import { SignOut } from './sign-out.tsx';
 import { chooseTheme, readTheme, THEMES } from './theme.ts';
-import { LANGUAGES } from '@parley/react/internal/i18n/languages.ts';
+import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 
 export interface SettingsProps {
   readonly auth: Auth;

@@ -1,5 +1,5 @@
 /** Writes the notification for an encrypted message. It includes the MLS library, so it is built as a separate script. */
-import { prefixSender } from '@parley/react/internal/i18n/catalog.ts';
+import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { summarizeMessage, type User } from '@parley/sdk';
 import { decryptPush } from '@parley/sdk/e2ee';
 import { indexedDbStore } from '@parley/sdk/indexeddb';

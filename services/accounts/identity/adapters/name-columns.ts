@@ -5,7 +5,7 @@
  */
 import { BUILT_IN, type ApplicationId } from '../../../../core/application.ts';
 import { invariant } from '../../../../core/invariant.ts';
-import { matchesName, splitQuery } from '../../../../core/name-search.ts';
+import { matchesName, splitQuery } from '../../../../core/portable/search/name-search.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Row, Value } from '../../../../platform/database/database.ts';
 import type { ProfileDetails } from '../contract.ts';

@@ -1,6 +1,6 @@
 /** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
 import { ACCOUNT_STATES, type AccountState } from '../../../../core/account-state.ts';
-import { broadenQuery } from '../../../../core/name-search.ts';
+import { broadenQuery } from '../../../../core/portable/search/name-search.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import type { UserNames } from '../../../../core/indexed-name.ts';
 import { buildAccountState } from '../account-state.ts';
@@ -351,7 +351,7 @@ export class PgAccounts {
 
   /**
    * Returns the accounts whose username starts with the query, followed by those in which every query word is a prefix
-   * of some part of the name (core/name-search.ts).
+   * of some part of the name (core/portable/search/name-search.ts).
    */
   async searchAccounts(
     query: string,

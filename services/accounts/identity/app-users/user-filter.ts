@@ -1,6 +1,6 @@
 /** Filters for an application's users. The index stores hashes of the terms, so their format must never change. */
 import { listCustomTerms } from '../../../../core/custom-filter.ts';
-import { splitName, splitQuery } from '../../../../core/name-search.ts';
+import { splitName, splitQuery } from '../../../../core/portable/search/name-search.ts';
 import { getCustomField } from '../profiles.ts';
 import { getAppRole } from './app-user-rules.ts';
 import type { AppUser } from './app-user-store.ts';

@@ -1,7 +1,7 @@
 /** Six-digit verification codes that the user receives in one place and enters in another. */
 import { randomInt, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../../../core/errors.ts';
-import { normalizeUnicode } from '../../../../core/normalize-unicode.ts';
+import { normalizeUnicode } from '../../../../core/portable/text/normalize-unicode.ts';
 
 const DIGITS = 6;
 

@@ -1,6 +1,6 @@
 /** Email templates, localized in the requester's language. */
 import type { Email } from './email.ts';
-import { LANGUAGES } from '../../../../core/i18n/languages.ts';
+import { LANGUAGES } from '../../../../core/portable/i18n/languages.ts';
 import { getStrings } from '../../../../platform/i18n/strings.ts';
 
 type EmailContent = Omit<Email, 'to'>;

@@ -1,7 +1,7 @@
 /** Email support: address handling and the mailer interface. */
 import { domainToASCII } from 'node:url';
 import { ParleyError, fieldError } from '../../../../core/errors.ts';
-import { normalizeUnicode } from '../../../../core/normalize-unicode.ts';
+import { normalizeUnicode } from '../../../../core/portable/text/normalize-unicode.ts';
 import type { CallOutcome } from '../../../../platform/outbound/circuit-breaker.ts';
 
 export interface Email {

@@ -5,7 +5,7 @@
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import { truncate } from '../../../../core/text-cleanup.ts';
+import { truncate } from '../../../../core/portable/text/text-cleanup.ts';
 import {
   assertNotSuspended,
   requireInviteHash,

@@ -11,7 +11,7 @@ import {
   ISO_POSITION,
   mp4WithLocation,
   pngChunk,
-} from './testing/geotagged.ts';
+} from '../../testing/geotagged.ts';
 
 /** Applies the patches in small chunks, as happens when a file is streamed. */
 async function stripLocation(file: Buffer, find: typeof findImageLocation): Promise<Buffer> {

@@ -1,10 +1,9 @@
-// Copied from core/name-search.ts by `npm run generate`; do not edit.
 /**
  * Name search, shared by servers and clients. It ignores differences in case, accents, apostrophes, hyphens, character
  * width and word order, and accepts common substitutes for letters that a keyboard may not have. A name matches if
  * every word in the query is a prefix of one of the name's parts. The SDK contains a copy of this module.
  */
-import { normalizeUnicode } from './normalize-unicode.ts';
+import { normalizeUnicode } from '../text/normalize-unicode.ts';
 
 /** Matches one part of a name: either a run of letters, combining marks and digits, or a single symbol (emoji). */
 const PARTS = /[\p{L}\p{M}\p{N}]+|\p{So}/gu;

@@ -1,10 +1,9 @@
-// Copied from core/search-normalization.ts by `npm run generate`; do not edit.
 /**
  * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
  * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.
  */
 import { foldText } from './name-search.ts';
-import { findGraphemeStart } from './text-cleanup.ts';
+import { findGraphemeStart } from '../text/text-cleanup.ts';
 
 /** The searchable fields of a message. */
 export interface SearchableMessage {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { summarizeMessage, toSummaryParts, type SummarySource } from './message-summary.ts';
-import { seededRandom } from './testing/seeded-random.ts';
-import { TEST_SEED } from './testing/test-seed.ts';
+import { seededRandom } from '../../testing/seeded-random.ts';
+import { TEST_SEED } from '../../testing/test-seed.ts';
 
 const PHOTO = { name: 'IMG_4021.webp', mimeType: 'image/webp' };
 const PDF = { name: 'bill.pdf', mimeType: 'application/pdf' };

@@ -1,6 +1,5 @@
-// Copied from core/markup/text-writer.ts by `npm run generate`; do not edit.
 /** Builds, joins and splits text with entities. Offsets are UTF-16 units. */
-import { findGraphemeStart } from '../protocol/text-cleanup.ts';
+import { findGraphemeStart } from '../text/text-cleanup.ts';
 import { withoutQuotedGroupMentions } from './parser.ts';
 
 /** Like a message entity, except that a mention identifies the user by their key in the source system. */

@@ -8,7 +8,7 @@ import {
   mentionsByName,
   type MentionText,
 } from './mention-entities.ts';
-import { getSpellings, JOINER } from './search-normalization.ts';
+import { getSpellings, JOINER } from '../search/search-normalization.ts';
 
 export type NotifyLevel = 'all' | 'mentions' | 'none';
 export type MentionKind = 'mention' | 'keyword' | 'here';

@@ -1,7 +1,6 @@
-// Copied from core/markup/dialects.ts by `npm run generate`; do not edit.
 /** Converts Slack's mrkdwn and Mattermost's Markdown, including their links, mentions and emoji names. */
-import { decodeId } from '../protocol/ids.ts';
-import { normalizeLineEnds } from '../protocol/text-cleanup.ts';
+import { decodeId } from '../id-format.ts';
+import { normalizeLineEnds } from '../text/text-cleanup.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { deriveSeed } from '../testing/test-seed.ts';
+import { deriveSeed } from '../../testing/test-seed.ts';
 import { convertMarkdown, convertMrkdwn, type NameResolver } from './dialects.ts';
-import { EmojiNames } from './emoji-names.ts';
+import { EmojiNames } from '../../markup/emoji-names.ts';
 import { splitText, type FormattedText } from './text-writer.ts';
 
 const USERS = new Map([

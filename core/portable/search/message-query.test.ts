@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { findSnippet, parseQuery, toSearchableTexts } from './message-query.ts';
 import { mapOriginalOffsets, getSpellings } from './search-normalization.ts';
-import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
-import { seededRandom } from './testing/seeded-random.ts';
-import { deriveSeed } from './testing/test-seed.ts';
+import { SEARCH_CASES, textMessage } from '../../testing/search-cases.ts';
+import { seededRandom } from '../../testing/seeded-random.ts';
+import { deriveSeed } from '../../testing/test-seed.ts';
 
 /** Returns the highlighted parts of the text, or undefined if the query does not match. */
 function findHighlights(query: string, text: string): readonly string[] | undefined {
