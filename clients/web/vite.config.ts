@@ -47,7 +47,7 @@ export default defineConfig({
             // Otherwise, each lazy screen splits the code that it shares with these screens into small files.
             { name: 'start', test: /\/web\/src\/main\.tsx$/ },
             { name: 'invite', test: /\/web\/src\/account\/invite-page\.tsx$/ },
-            { name: 'chat', test: /\/web\/src\/account\/session\.tsx$/ },
+            { name: 'chat', test: /\/web\/src\/session\/session\.tsx$/ },
           ],
         },
         chunkFileNames: (chunk) => `assets/${nameChunk(chunk.facadeModuleId ?? '')}-[hash].js`,

@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/admin/import services/import-export/jobs clients/web/src/account/finish-setup
+// @covers clients/web/src/admin/import services/import-export/jobs clients/web/src/onboarding/finish-setup
 /** An admin imports a Slack export with only a browser. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

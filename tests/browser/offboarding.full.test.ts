@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers admin/dependents api/bots clients/web/src/admin/dependents clients/web/src/info/webhook-sheet clients/web/src/list/use
+// @covers admin/dependents api/bots clients/web/src/admin/dependents clients/web/src/info/webhook-sheet clients/web/src/list/use clients/web/src/search/use-message-search
 /** An admin disables a colleague, keeps her webhook, and searches her messages. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/account clients/web/src/i18n clients/react/src/i18n
+// @covers clients/web/src/account clients/web/src/i18n clients/react/src/i18n clients/web/src/onboarding
 /** Tests how an admin configures a new server and invites people to it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers services/indexes/search clients/web/src/list clients/react/src/list
+// @covers services/indexes/search clients/web/src/search clients/react/src/list
 /** Tests search filters, search in one conversation, and jumps to messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

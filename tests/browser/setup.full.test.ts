@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers services/team/setup clients/web/src/account
+// @covers services/team/setup clients/web/src/account clients/web/src/workspace clients/web/src/onboarding
 /** Follows a new server from its setup link to a named workspace with members and a usage history. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';

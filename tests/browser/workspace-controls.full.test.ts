@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/chat/conversation-pane clients/web/src/channels/new-channel clients/web/src/list/search-field admin/audit-service
+// @covers clients/web/src/chat/conversation-pane clients/web/src/channels/new-channel clients/web/src/search/search-field admin/audit-service
 /** Tests private channels, the header, keyboard habits and notices in the workspace layout, and their traces in the console. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/sidebar clients/web/src/pages clients/web/src/chat/route clients/web/src/list/search clients/web/src/styles/sidebar
+// @covers clients/web/src/sidebar clients/web/src/pages clients/web/src/navigation/route clients/web/src/search clients/web/src/styles/sidebar
 /** Tests the workspace layout's sidebar, its pages in the main pane, and navigation between them. */
 import assert from 'node:assert/strict';
 import { type Conversation, createChannel, openThread } from '@parley/sdk';

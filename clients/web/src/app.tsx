@@ -18,11 +18,11 @@ import { saveUsername, createSessionStore, readSession } from './account/session
 import { isProviderRedirect } from './account/provider-return.ts';
 import type { AccountWarning } from './account/second-account.tsx';
 import { invitesOtherAccount, readInviteParam } from '@parley/sdk/internal';
-import { SignedIn } from './account/signed-in.tsx';
-import { useWorkspace } from './account/workspace.ts';
+import { SignedIn } from './session/signed-in.tsx';
+import { useWorkspace } from './workspace/workspace.ts';
 import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
-import { clearLayout } from './settings/layout-cache.ts';
+import { clearLayout } from './layout/layout-cache.ts';
 import {
   describeError,
   describeReason,

@@ -1,7 +1,7 @@
 /** The entry point. Records the performance mark, sets up the theme and UI strings, and then renders the app. */
 import './styles/all.css';
 import { createRoot } from 'react-dom/client';
-import { refreshWorkspace } from './account/workspace.ts';
+import { refreshWorkspace } from './workspace/workspace.ts';
 import { App } from './app.tsx';
 import { redirectAdminPath } from './admin/route.ts';
 import { applyTheme, readTheme } from './settings/theme.ts';
@@ -9,7 +9,7 @@ import { isBrowserSupported } from './status/browser-support.ts';
 import { watchInstallOffer } from './account/install-offer.ts';
 import { loadStrings, strings } from './i18n/strings.ts';
 import { startServiceWorker } from './worker/register.ts';
-import { watchHistory } from './chat/back-stack.ts';
+import { watchHistory } from './navigation/back-stack.ts';
 import { HostContext } from '@parley/react/internal/ui/host.ts';
 import { PAGE_HOST } from './chat/page-host.ts';
 

@@ -12,7 +12,7 @@ import { strings } from '../i18n/strings.ts';
 import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
 import { useInvitation } from './use-invitation.ts';
-import { useWorkspace } from './workspace.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 
 export interface InvitePageProps {
   /** Importing the form here would split it out of the entry bundle, which compresses worse. */

@@ -15,8 +15,8 @@ import { Field } from '@parley/react/internal/ui/field.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { EMAIL } from '@parley/sdk/internal';
 import { type SignInValues } from './form-validation.ts';
-import { LogoField, toBase64 } from './logo-field.tsx';
-import { refreshWorkspace, SETUP_KEY } from './workspace.ts';
+import { LogoField, toBase64 } from '../workspace/logo-field.tsx';
+import { refreshWorkspace, SETUP_KEY } from '../workspace/workspace.ts';
 
 interface SetupPageProps {
   readonly offersEmail: boolean;

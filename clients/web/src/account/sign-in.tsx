@@ -17,7 +17,7 @@ import { type SignInValues, validateForm, type FormError, toFormError } from './
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
-import { useWorkspace } from './workspace.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 import { getPlatform, isAppInstalled } from './install-offer.ts';
 import { SignInAlternatives } from './sign-in-alternatives.tsx';
 

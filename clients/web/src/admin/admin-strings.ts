@@ -2,7 +2,7 @@
 import { mergeStrings } from '@parley/sdk/portable/i18n/catalog';
 import { MESSAGE_COUNT, type Messages } from '../i18n/console.gen.ts';
 import { loadCatalog } from '../i18n/load-catalog.ts';
-import { useCachedLayout } from '../settings/layout-cache.ts';
+import { useCachedLayout } from '../layout/layout-cache.ts';
 
 export const adminStrings = {} as Messages;
 let loaded: Record<string, unknown> | undefined;

@@ -1,7 +1,7 @@
 /** The form for the workspace's name and logo. */
 import { type ReactNode, useState } from 'react';
-import { LogoField, toBase64 } from '../account/logo-field.tsx';
-import { refreshWorkspace, useWorkspace } from '../account/workspace.ts';
+import { LogoField, toBase64 } from '../workspace/logo-field.tsx';
+import { refreshWorkspace, useWorkspace } from '../workspace/workspace.ts';
 import { strings } from '../i18n/strings.ts';
 import { useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';

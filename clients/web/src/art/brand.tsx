@@ -1,6 +1,6 @@
 /** The workspace's logo, or by default a speech bubble. The icons in `public/` show the same drawing. */
 import type { ReactNode } from 'react';
-import { useWorkspace } from '../account/workspace.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 
 export function Brand(): ReactNode {
   const { logoUrl } = useWorkspace();

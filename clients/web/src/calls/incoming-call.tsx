@@ -7,7 +7,7 @@ import { isPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { useNotifications } from '../notifications/current.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
 import { readSound } from '../notifications/sounds.ts';
 import { getNotificationIcon } from '../notifications/worker-state.ts';
 import { getNotificationState } from '../status/notifications.ts';

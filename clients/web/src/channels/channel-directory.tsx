@@ -4,12 +4,12 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useMemo, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { openConversation, useRoute } from '../chat/route.ts';
+import { openConversation, useRoute } from '../navigation/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
 import { useRestrictions } from '@parley/sdk/internal';
 import { RequestStatus, useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
-import '../pages/pages.css';
+import '../styles/pages.css';
 
 const TYPING_PAUSE_MS = 150;
 

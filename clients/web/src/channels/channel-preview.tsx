@@ -10,7 +10,7 @@ import { type ReactNode, useCallback, useEffect, useRef } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
-import { closeConversation, useLinkedSequence } from '../chat/route.ts';
+import { closeConversation, useLinkedSequence } from '../navigation/route.ts';
 import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';

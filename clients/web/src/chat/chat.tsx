@@ -10,7 +10,7 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
 import { useOpenConversation } from '../channels/use-open-conversation.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
-import { Welcome } from '../list/welcome.tsx';
+import { Welcome } from '../onboarding/welcome.tsx';
 import { ProfileProvider } from '../people/profile-provider.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
@@ -26,7 +26,7 @@ import { strings } from '../i18n/strings.ts';
 import { LinkContext } from '@parley/react/internal/timeline/text-link.tsx';
 import { UserDataLoader } from '../user-data/loader.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
-import { SETUP_KEY } from '../account/workspace.ts';
+import { SETUP_KEY } from '../workspace/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
 import { Landing } from './landing.tsx';
 import { resolveInternalLink } from './internal-links.ts';
@@ -52,10 +52,10 @@ import {
   usePageRoute,
   useRoute,
   useThreadRoute,
-} from './route.ts';
+} from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useBack } from '@parley/react/internal/ui/use-back.ts';
-import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from './use-min-width.ts';
+import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
 import { useShellKeys } from './use-shell-keys.ts';
 import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';

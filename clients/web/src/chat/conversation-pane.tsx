@@ -5,16 +5,16 @@ import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallBanner, CallButtons } from '../calls/slots.tsx';
 import { strings } from '../i18n/strings.ts';
-import { requestSearch } from '../list/search-request.ts';
+import { requestSearch } from '../search/search-request.ts';
 import { ConversationBody } from '@parley/react/internal/chat/conversation-body.tsx';
 import { ConversationTitle } from '@parley/react/internal/chat/conversation-title.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { openConversation } from './route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 
-const PinList = lazyScreen(async () => (await import('../list/pin-list.tsx')).PinList);
+const PinList = lazyScreen(async () => (await import('../search/pin-list.tsx')).PinList);
 
 interface ConversationPaneProps {
   readonly conversation: Conversation;

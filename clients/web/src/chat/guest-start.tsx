@@ -1,7 +1,7 @@
 /** Automatically opens the conversation for a guest, since a guest only has one. */
 import { useConversations, useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef } from 'react';
-import { openConversation } from './route.ts';
+import { openConversation } from '../navigation/route.ts';
 
 export function GuestStart(): ReactNode {
   return useMe().kind === 'guest' ? <AutoOpen /> : null;

@@ -2,7 +2,7 @@
 import { useClient, useConversations } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useLayoutEffect, useState } from 'react';
 import { preferences, tabPreferences } from '@parley/react/internal/ui/preferences.ts';
-import { openConversation, useRoute } from './route.ts';
+import { openConversation, useRoute } from '../navigation/route.ts';
 import { findDefaultChannels } from '../channels/default-channels.ts';
 
 export const LAST_CONVERSATION_KEY = 'parley.last-conversation';

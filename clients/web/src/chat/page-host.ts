@@ -1,5 +1,5 @@
 /** The host for every screen, including those before sign-in. */
-import { addScreen } from './back-stack.ts';
+import { addScreen } from '../navigation/back-stack.ts';
 import type { Host } from '@parley/react/internal/ui/host.ts';
 
 export const PAGE_HOST: Host = { addScreen, restart: reloadToList };

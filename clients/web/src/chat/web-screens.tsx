@@ -5,10 +5,10 @@ export const ApproveSheet = lazyScreen(
   async () => (await import('../encryption/approve-device.tsx')).ApproveSheet,
 );
 export const FindResults = lazyScreen(
-  async () => (await import('../list/search-results.tsx')).SearchResults,
+  async () => (await import('../search/search-results.tsx')).SearchResults,
 );
 export const FinishSetup = lazyScreen(
-  async () => (await import('../account/finish-setup.tsx')).FinishSetup,
+  async () => (await import('../onboarding/finish-setup.tsx')).FinishSetup,
 );
 export const ForwardSheet = lazyScreen(
   async () => (await import('../timeline/forward.tsx')).ForwardSheet,

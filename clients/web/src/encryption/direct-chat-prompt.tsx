@@ -6,7 +6,7 @@ import { useClient, useInfo, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
-import { useRoute } from '../chat/route.ts';
+import { useRoute } from '../navigation/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { dismissId, isIdDismissed } from './dismissed-prompts.ts';
 import { useUnlockIfUnused } from './use-unused-keys.ts';

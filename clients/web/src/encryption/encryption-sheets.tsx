@@ -6,7 +6,7 @@ import { isRotationPending, rotateKeys } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/web-screens.tsx';
-import { useRoute } from '../chat/route.ts';
+import { useRoute } from '../navigation/route.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { takeDeviceLink } from './link-url.ts';

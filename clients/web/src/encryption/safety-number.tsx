@@ -1,7 +1,7 @@
 /** The safety number that two users compare to rule out a man-in-the-middle attack. */
 import { type ReactNode, useCallback } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useRoute } from '../chat/route.ts';
+import { useRoute } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

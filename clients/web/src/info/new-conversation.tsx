@@ -5,7 +5,7 @@
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useId, useRef, useState } from 'react';
-import { InvitePeople } from '../account/invite-people.tsx';
+import { InvitePeople } from '../onboarding/invite-people.tsx';
 import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';

@@ -9,9 +9,9 @@ import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { MessagePointer } from '@parley/react/internal/schedule/message-pointer.tsx';
 import { formatDueTime } from '@parley/react/internal/schedule/schedule-text.ts';
 import { ReminderList } from '@parley/react/internal/schedule/scheduled-list.tsx';
-import { useRoute } from '../chat/route.ts';
+import { useRoute } from '../navigation/route.ts';
 import { strings } from '../i18n/strings.ts';
-import { StoredContent } from '../pages/message-item.tsx';
+import { StoredContent } from '../excerpts/message-item.tsx';
 import { closeNotifications } from '../status/shown-notifications.ts';
 import { useRemindersId } from '../unread/use-counts.ts';
 

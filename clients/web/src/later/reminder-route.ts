@@ -2,8 +2,8 @@
 import { useLayoutEffect } from 'react';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { ValueStore } from '@parley/react/internal/ui/value-store.ts';
-import { replaceWithPage, useRoute } from '../chat/route.ts';
-import { showSidebarView } from '../list/sidebar-view.ts';
+import { replaceWithPage, useRoute } from '../navigation/route.ts';
+import { showSidebarView } from '../navigation/sidebar-view.ts';
 import { useRemindersId } from '../unread/use-counts.ts';
 
 export const laterSection = new ValueStore<'saved' | 'reminders' | 'scheduled'>('saved');

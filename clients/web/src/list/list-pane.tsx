@@ -8,9 +8,9 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { FindResults } from '../chat/web-screens.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
-import { closeConversation } from '../chat/route.ts';
+import { closeConversation } from '../navigation/route.ts';
 import { useBack } from '@parley/react/internal/ui/use-back.ts';
-import { hasMinWidth, TWO_REGIONS_PX } from '../chat/use-min-width.ts';
+import { hasMinWidth, TWO_REGIONS_PX } from '../layout/use-min-width.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatCount } from '../unread/counts.ts';
@@ -18,10 +18,10 @@ import { BackCount } from '../unread/unread-title.tsx';
 import { useUnreadCounts } from '../unread/use-counts.ts';
 import { userDataStore } from '../user-data/loader.tsx';
 import { MessengerList } from './messenger-list.tsx';
-import { SearchField } from './search-field.tsx';
-import { requestSearch, type SearchScope, useSearchRequests } from './search-request.ts';
+import { SearchField } from '../search/search-field.tsx';
+import { requestSearch, type SearchScope, useSearchRequests } from '../search/search-request.ts';
 import { SidebarBody, SidebarTabs } from './sidebar-tabs.tsx';
-import { showSidebarView, useSidebarView } from './sidebar-view.ts';
+import { showSidebarView, useSidebarView } from '../navigation/sidebar-view.ts';
 
 export function ListPane(props: ListPaneProps): ReactNode {
   const [text, setText] = useState('');

@@ -7,7 +7,7 @@ import {
 } from '@parley/react/internal/list/conversation-list.tsx';
 import { ListEdge } from './list-edge.tsx';
 import { useSnapshot } from './use-snapshot.ts';
-import { Welcome } from './welcome.tsx';
+import { Welcome } from '../onboarding/welcome.tsx';
 
 interface MessengerListProps extends ConversationListProps {
   readonly onNewChat: () => void;

@@ -10,7 +10,7 @@ import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { countActivity, formatCount } from '../unread/counts.ts';
 import { useActivityItems, useUnreadCounts } from '../unread/use-counts.ts';
-import { isRevealed, type SidebarView } from './sidebar-view.ts';
+import { isRevealed, type SidebarView } from '../navigation/sidebar-view.ts';
 
 interface Tab {
   readonly view: SidebarView;
@@ -25,7 +25,7 @@ const TABS: readonly Tab[] = [
   {
     view: 'dms',
     icon: 'person',
-    Body: lazyScreen(async () => (await import('../pages/dms-page.tsx')).DmsPage),
+    Body: lazyScreen(async () => (await import('./dms-page.tsx')).DmsPage),
   },
   {
     view: 'channels',

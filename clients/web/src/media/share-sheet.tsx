@@ -2,11 +2,11 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
-import { SearchResults } from '../list/search-results.tsx';
+import { SearchResults } from '../search/search-results.tsx';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { getStagedFiles } from '@parley/react/internal/media/staged-files.ts';
 

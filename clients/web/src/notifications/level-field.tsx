@@ -5,7 +5,7 @@ import { type ReactNode, useId } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { useNotifications } from './current.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
 
 const CHOICES = ['all', 'always', 'mentions', 'none'] as const;
 

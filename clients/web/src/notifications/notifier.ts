@@ -9,7 +9,7 @@ import {
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
-import { openConversation, useRoute } from '../chat/route.ts';
+import { openConversation, useRoute } from '../navigation/route.ts';
 import { getTitle } from '@parley/react/internal/chat/use-title.ts';
 import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { strings } from '../i18n/strings.ts';
@@ -18,7 +18,7 @@ import { closeNotifications, trackNotification } from '../status/shown-notificat
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getRowSummary } from '@parley/react/internal/timeline/row-text.ts';
 import { waitForWorker } from '../worker/activation.ts';
-import { setCurrentNotifications, useNotifications } from './current.ts';
+import { setCurrentNotifications, useNotifications } from '../unread/current-notifications.ts';
 import { loadReminderText } from './reminder-text.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';

@@ -10,7 +10,7 @@ import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import { DeviceSetup } from '../status/device-setup.tsx';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
-import { useNotifications } from './current.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
 import './settings-page.css';
 import { QuietHours } from './quiet-hours.tsx';
 import { chooseSound, playSound, readSound, SOUNDS } from './sounds.ts';

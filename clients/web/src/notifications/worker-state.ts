@@ -7,15 +7,15 @@ import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { unreadConversations } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useEffect } from 'react';
-import { readWorkspace, useWorkspace, type Workspace } from '../account/workspace.ts';
+import { readWorkspace, useWorkspace, type Workspace } from '../workspace/workspace.ts';
 import { strings } from '../i18n/strings.ts';
-import { useCachedLayout } from '../settings/layout-cache.ts';
+import { useCachedLayout } from '../layout/layout-cache.ts';
 import { useNotificationState } from '../status/notifications.ts';
 import { selectHeldCounts } from '../unread/counts.ts';
 import { STATE_CACHE } from '../unread/icon-badge.ts';
 import type { DecryptionState } from '../worker/decryption-state.ts';
 import { DECRYPT_KEY, startServiceWorker } from '../worker/register.ts';
-import { useNotifications } from './current.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
 
 const ATTACHMENTS_MAX = 10;
 

@@ -1,8 +1,8 @@
 /** The conversations that the user has archived. */
 import type { ReactNode } from 'react';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { ConversationList } from '@parley/react/internal/list/conversation-list.tsx';
-import './pages.css';
+import '../styles/pages.css';
 
 /** Only the full list uses the other actions. */
 export function ArchivePage(): ReactNode {

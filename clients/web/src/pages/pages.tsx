@@ -13,11 +13,11 @@ import {
   replaceWithConversation,
   usePageRoute,
   useSearchRoute,
-} from '../chat/route.ts';
-import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+} from '../navigation/route.ts';
+import { TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
 import { strings } from '../i18n/strings.ts';
-import { SearchField } from '../list/search-field.tsx';
-import { type SearchScope, useSearchRequests } from '../list/search-request.ts';
+import { SearchField } from '../search/search-field.tsx';
+import { type SearchScope, useSearchRequests } from '../search/search-request.ts';
 import { SidebarBody, SidebarTabs } from '../list/sidebar-tabs.tsx';
 import { BackCount } from '../unread/unread-title.tsx';
 

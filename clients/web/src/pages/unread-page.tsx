@@ -3,14 +3,14 @@ import { unreadConversations } from '@parley/sdk';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { strings } from '../i18n/strings.ts';
 import { needsAttention } from '../sidebar/sections.ts';
 import { isDm } from '../unread/counts.ts';
 import { useRemindersId, useUnreadCounts } from '../unread/use-counts.ts';
-import { Excerpt, markAsRead, type ReplyProps } from './excerpt.tsx';
-import { PlaceName } from './message-item.tsx';
+import { Excerpt, markAsRead, type ReplyProps } from '../excerpts/excerpt.tsx';
+import { PlaceName } from '../excerpts/message-item.tsx';
 
 const SHOWN_AT_ONCE = 10;
 

@@ -14,7 +14,7 @@ import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallContext } from '@parley/react/internal/calls/call-context.ts';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { getAvailability, useHasFeature, useUserPresence } from '@parley/sdk/internal';
 import { formatPresence } from '@parley/react/internal/chat/use-presence.ts';

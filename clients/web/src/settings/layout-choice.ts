@@ -2,8 +2,8 @@
 import { useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import type { Layout } from '@parley/react/internal/ui/layout.ts';
-import { useNotifications } from '../notifications/current.ts';
-import { cacheLayout, useCachedLayout } from './layout-cache.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
+import { cacheLayout, useCachedLayout } from '../layout/layout-cache.ts';
 
 export function useLayoutChoice(): Layout {
   const stored = useStore(useNotifications()?.settings)?.layout;

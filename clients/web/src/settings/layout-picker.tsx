@@ -5,8 +5,8 @@ import { type Layout, useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { callMethod } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
-import { useNotifications } from '../notifications/current.ts';
-import { cacheLayout } from './layout-cache.ts';
+import { useNotifications } from '../unread/current-notifications.ts';
+import { cacheLayout } from '../layout/layout-cache.ts';
 
 const LAYOUTS: readonly Layout[] = ['workspace', 'messenger'];
 

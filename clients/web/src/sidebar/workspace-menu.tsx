@@ -1,11 +1,11 @@
 /** The menu behind the workspace's name, and the dialogs that only it opens. */
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
-import { InviteSheet } from '../account/invite-people.tsx';
+import { InviteSheet } from '../onboarding/invite-people.tsx';
 import { useIsAdmin } from '../account/use-is-admin.ts';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
 import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
-import { openPage } from '../chat/route.ts';
+import { openPage } from '../navigation/route.ts';
 import { useHasFeature } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { EditFoldersSheet } from '../user-data/folder-sheets.tsx';

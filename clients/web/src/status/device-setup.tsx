@@ -6,7 +6,7 @@ import { type ReactNode, useEffect, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { readSession } from '../account/session-store.ts';
-import { useWorkspace } from '../account/workspace.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 import { strings } from '../i18n/strings.ts';
 import { waitForWorker } from '../worker/activation.ts';
 import { getPlatform, installation, isAppInstalled } from '../account/install-offer.ts';

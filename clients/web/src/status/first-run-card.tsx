@@ -2,7 +2,7 @@
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
-import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
 import { DirectChatPrompt } from '../encryption/direct-chat-prompt.tsx';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';

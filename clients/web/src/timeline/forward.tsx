@@ -6,7 +6,7 @@ import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { isKnownPlaintext } from '@parley/sdk/internal';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
-import { SearchResults } from '../list/search-results.tsx';
+import { SearchResults } from '../search/search-results.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { ForwardSheetProps } from '@parley/react/internal/ui/host.ts';

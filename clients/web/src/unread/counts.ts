@@ -7,7 +7,7 @@ import {
   type Store,
   type UnreadConversation,
 } from '@parley/sdk';
-import { groupActivity } from '../notifications/group-activity.ts';
+import { groupActivity } from './group-activity.ts';
 
 interface CountOptions {
   readonly isWorkspace: boolean;

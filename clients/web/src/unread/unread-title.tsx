@@ -1,10 +1,10 @@
 /** Shows the unread count in the title, on the app icon, and on the screens that have no sidebar or tab bar. */
 import { useConnection } from '@parley/sdk/react';
 import { type ReactNode, useEffect } from 'react';
-import { useWorkspace } from '../account/workspace.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 import { useIsConsole } from '../admin/route.ts';
-import { useRoute } from '../chat/route.ts';
-import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { useRoute } from '../navigation/route.ts';
+import { TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
 import { formatCount } from './counts.ts';
 import { setIconBadge } from './icon-badge.ts';
 import { useTitleCount } from './use-counts.ts';

@@ -3,7 +3,7 @@ import { type ActivityEntry, remindersConversationId, unreadConversations } from
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { useMemo } from 'react';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
-import { useNotifications } from '../notifications/current.ts';
+import { useNotifications } from './current-notifications.ts';
 import { countUnread, getTitleCount, type UnreadCounts } from './counts.ts';
 
 export function useRemindersId(): string {

@@ -11,7 +11,7 @@ import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { divideClusters } from '@parley/sdk/markup';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
-import { MessageItem, PlaceName } from '../pages/message-item.tsx';
+import { MessageItem, PlaceName } from '../excerpts/message-item.tsx';
 import { MediaTiles } from './media-tiles.tsx';
 import type { MessageSearch } from './use-message-search.ts';
 

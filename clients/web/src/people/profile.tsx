@@ -10,8 +10,8 @@ import {
 } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { PhotoButton } from '../media/photo-button.tsx';
-import { StatusSheet } from '../people/status-sheet.tsx';
-import { StatusSummary } from '../people/status-summary.tsx';
+import { StatusSheet } from './status-sheet.tsx';
+import { StatusSummary } from './status-summary.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';

@@ -18,17 +18,17 @@ import { loadEncryption, watchEncryption } from '../encryption/load-encryption.t
 import { storeEncryptionDefault } from '../encryption/encryption-default.ts';
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
-import { showSidebarView } from '../list/sidebar-view.ts';
+import { showSidebarView } from '../navigation/sidebar-view.ts';
 import { clearSnapshot } from '../list/snapshot.ts';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { clearStagedFiles } from '@parley/react/internal/media/staged-files.ts';
-import { readLayout } from '../settings/layout-cache.ts';
+import { readLayout } from '../layout/layout-cache.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { closeNotifications } from '../status/shown-notifications.ts';
-import { AuthContext } from './auth-context.ts';
+import { AuthContext } from '../account/auth-context.ts';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';
-import { saveUsername } from './session-store.ts';
+import { saveUsername } from '../account/session-store.ts';
 
 export interface SessionProps {
   readonly auth: Auth;

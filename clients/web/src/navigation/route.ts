@@ -6,7 +6,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useSyncExternalStore } from 'react';
 import { pushRoute } from './back-stack.ts';
-import { hasMinWidth, TWO_REGIONS_PX } from './use-min-width.ts';
+import { hasMinWidth, TWO_REGIONS_PX } from '../layout/use-min-width.ts';
 
 const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/t\/([1-9]\d{0,14}))?(?:\/(\d{1,15}))?$/;
 const PAGE =

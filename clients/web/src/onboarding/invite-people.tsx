@@ -4,8 +4,8 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
-import { ServerInvite } from './server-invite.tsx';
-import { ShareLink } from './share-link.tsx';
+import { ServerInvite } from '../account/server-invite.tsx';
+import { ShareLink } from '../account/share-link.tsx';
 
 const InvitePanel = lazyScreen(async () => {
   const panel = await import('../admin/invite-panel.tsx');

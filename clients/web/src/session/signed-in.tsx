@@ -1,9 +1,9 @@
 /** The signed-in view. It shows whatever is available right away, and switches to the chat once that has loaded and opened. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
-import { StartupPlaceholder } from '../list/startup-placeholder.tsx';
+import { StartupPlaceholder } from './startup-placeholder.tsx';
 import { strings } from '../i18n/strings.ts';
-import { loadLayout } from '../settings/layout-cache.ts';
+import { loadLayout } from '../layout/layout-cache.ts';
 import type { SessionProps } from './session.tsx';
 
 interface SignedInProps {

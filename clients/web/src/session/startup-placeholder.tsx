@@ -5,9 +5,9 @@
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import type { Layout } from '@parley/react/internal/ui/layout.ts';
-import { openConversation, usePageRoute, useRoute } from '../chat/route.ts';
-import { readLayout } from '../settings/layout-cache.ts';
-import { renderSnapshot } from './snapshot.ts';
+import { openConversation, usePageRoute, useRoute } from '../navigation/route.ts';
+import { readLayout } from '../layout/layout-cache.ts';
+import { renderSnapshot } from '../list/snapshot.ts';
 
 export function StartupPlaceholder({ userId }: { userId: string }): ReactNode {
   const [layout] = useState(readLayout);

@@ -13,7 +13,7 @@ import { useEdits } from '@parley/react/internal/chat/use-edits.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { ConversationScopeProvider } from '@parley/react/internal/media/files.tsx';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
-import { openConversation, openThreadPanel } from '../chat/route.ts';
+import { openConversation, openThreadPanel } from '../navigation/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { ExcerptRows } from './excerpt-rows.tsx';
 import { StoredMessage } from './message-item.tsx';

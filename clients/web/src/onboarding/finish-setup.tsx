@@ -6,7 +6,7 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 import { strings } from '../i18n/strings.ts';
 import { InviteOptions } from './invite-people.tsx';
-import { SETUP_KEY } from './workspace.ts';
+import { SETUP_KEY } from '../workspace/workspace.ts';
 
 type Progress = 'creating' | 'created' | 'failed' | 'skipped';
 

@@ -3,9 +3,9 @@ import { conversationSummaries } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
 import { ConversationList } from '@parley/react/internal/list/conversation-list.tsx';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 import { strings } from '../i18n/strings.ts';
-import './pages.css';
+import '../styles/pages.css';
 
 export function DmsPage(): ReactNode {
   const client = useClient();

@@ -9,7 +9,7 @@ import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '@parley/react/internal/media/file-kind.ts';
 import { FormattedText } from '@parley/react/internal/timeline/formatted-text.tsx';
-import './pages.css';
+import '../styles/pages.css';
 
 interface MessageItemProps {
   readonly sender: string | undefined;

@@ -9,7 +9,7 @@ import { DayDivider, PlaintextDivider } from '@parley/react/internal/timeline/di
 import { buildItems } from '@parley/react/internal/timeline/items.ts';
 import { MessageArticle, type RowActions } from '@parley/react/internal/timeline/message-row.tsx';
 import { RowMenu, type RowMenuHandle } from '@parley/react/internal/timeline/row-menu.tsx';
-import { openConversation } from '../chat/route.ts';
+import { openConversation } from '../navigation/route.ts';
 
 interface ExcerptRowsProps {
   readonly conversation: Conversation;

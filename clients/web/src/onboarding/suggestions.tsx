@@ -11,10 +11,10 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
-import { openPage } from '../chat/route.ts';
+import { openPage } from '../navigation/route.ts';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { useHasFeature, useConversationSearch, useSuggestedUsers } from '@parley/sdk/internal';
-import { showSidebarView } from './sidebar-view.ts';
+import { showSidebarView } from '../navigation/sidebar-view.ts';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
 import './suggestions.css';
 
@@ -24,7 +24,7 @@ export interface WelcomeProps {
 }
 
 const InviteSheet = lazyScreen(
-  async () => (await import('../account/invite-people.tsx')).InviteSheet,
+  async () => (await import('./invite-people.tsx')).InviteSheet,
 );
 
 const USERS_MAX = 5;
