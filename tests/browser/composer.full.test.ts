@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/react/src/composer clients/sdk/src/markup
+// @covers clients/react/src/composer clients/sdk/src/markup clients/react/src/markup
 /** The composer, the message menu and code blocks. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/sdk/src/markup clients/react/src/timeline/formatted-text
+// @covers clients/sdk/src/markup clients/react/src/markup/formatted-text
 /** Counts the elements that the web client creates for the most expensive valid messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,7 +1,7 @@
 // @no-rerun
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/web/src/list clients/react/src/list clients/web/src/navigation clients/web/src/session clients/web/src/layout
+// @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/web/src/list clients/react/src/list clients/web/src/navigation clients/web/src/session clients/web/src/layout clients/react/src/names clients/react/src/markup
 /** Tests unread counts, edits, deletions, drafts, groups and the status tab with real user accounts. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

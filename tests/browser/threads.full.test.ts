@@ -1,7 +1,7 @@
 // @no-rerun
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/threads clients/react/src/threads clients/react/src/timeline
+// @covers clients/web/src/threads clients/react/src/threads clients/react/src/timeline clients/react/src/chat/thread-panel
 /** Tests threads in plaintext and encrypted groups, and repeated jumps to replies, pins and links. */
 import assert from 'node:assert/strict';
 import { type Client, type Conversation, createClient, openThread } from '@parley/sdk';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/unread clients/web/src/pages clients/web/src/later clients/web/src/sidebar services/push/reminders clients/react/src/chat/attention clients/web/src/excerpts
+// @covers clients/web/src/unread clients/web/src/pages clients/web/src/later clients/web/src/sidebar services/push/reminders clients/react/src/ui/attention clients/web/src/excerpts
 /** Tests that DMs, mentions and reminders are visible from every screen, and can be answered from Unread and Threads. */
 import assert from 'node:assert/strict';
 import {

@@ -2,7 +2,7 @@
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, type ReactNode, useEffect, useState } from 'react';
 import { useHost } from '../ui/host.ts';
-import { getPartner } from '../chat/use-title.ts';
+import { getPartner } from '../names/use-title.ts';
 import { getDisplayName, getInitials } from '../text/names.ts';
 import { deriveFlag, type Pattern } from './flag-pattern.ts';
 

@@ -14,8 +14,8 @@ import { useLayout } from '../ui/layout.ts';
 import { Topic } from './topic.tsx';
 import { getAvailability, PRESENCE_MEMBERS_MAX, useUserPresence } from '@parley/sdk/internal';
 import { formatPresence } from './use-presence.ts';
-import { useTimes } from './use-times.tsx';
-import { getPartner, useName, useTitle } from './use-title.ts';
+import { useTimes } from '../text/use-times.tsx';
+import { getPartner, useName, useTitle } from '../names/use-title.ts';
 
 interface ConversationTitleProps {
   readonly conversation: Conversation;

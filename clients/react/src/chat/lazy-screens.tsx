@@ -24,7 +24,7 @@ export const ReactionSheet = lazyScreen(
   async () => (await import('../timeline/reaction-sheet.tsx')).ReactionSheet,
 );
 export const UserGroupSheet = lazyScreen(
-  async () => (await import('../timeline/user-group-sheet.tsx')).UserGroupSheet,
+  async () => (await import('../markup/user-group-sheet.tsx')).UserGroupSheet,
 );
 export const ReceiptSheet = lazyScreen(
   async () => (await import('../timeline/receipts.tsx')).ReceiptSheet,
@@ -36,7 +36,7 @@ export const ReportSheet = lazyScreen(
   async () => (await import('../info/report-sheet.tsx')).ReportSheet,
 );
 export const ThreadPanel = lazyScreen(
-  async () => (await import('../threads/thread-panel.tsx')).ThreadPanel,
+  async () => (await import('./thread-panel.tsx')).ThreadPanel,
 );
 
 /** This delay leaves time for the first paint and the network requests that go with it. */

@@ -1,8 +1,8 @@
 /** A conversation's topic, which is plain text whose URLs are links. */
 import { Fragment, type ReactNode } from 'react';
 import { findLinks } from '@parley/sdk/markup';
-import { TextLink } from '../timeline/text-link.tsx';
-import { useShortLinks } from '../timeline/use-short-links.ts';
+import { TextLink } from '../markup/text-link.tsx';
+import { useShortLinks } from '../markup/use-short-links.ts';
 
 export function Topic({ text }: { readonly text: string }): ReactNode {
   const links = findLinks(text, useShortLinks(text));

@@ -12,12 +12,12 @@ import {
 } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { ConversationBody } from '../chat/conversation-body.tsx';
-import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
+import { ConversationMenu, type ConversationMenuHandle } from '../list/conversation-menu.tsx';
 import { ConversationTitle } from '../chat/conversation-title.tsx';
 import type { Host } from '../ui/host.ts';
 import { HostOverride } from '../ui/host-override.tsx';
 import { ThreadPanel } from '../chat/lazy-screens.tsx';
-import { useTitle } from '../chat/use-title.ts';
+import { useTitle } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { LiveRegion } from '../status/live-region.tsx';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { ConversationBody } from '../chat/conversation-body.tsx';
 import { HostOverride } from '../ui/host-override.tsx';
 import { ThreadPanel as Thread } from '../chat/lazy-screens.tsx';
-import { useTitle } from '../chat/use-title.ts';
+import { useTitle } from '../names/use-title.ts';
 import { ConnectionStatus, ConversationView, type ViewOptions } from './conversation-view.tsx';
 import { ProblemBanner } from './problems.tsx';
 import { type ConversationRef, Resolved } from './resolve-conversation.tsx';

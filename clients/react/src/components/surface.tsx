@@ -15,7 +15,7 @@ import {
 } from 'react';
 import { createPortal } from 'react-dom';
 import { type Host, HostContext, useRoot } from '../ui/host.ts';
-import { TimesProvider } from '../chat/use-times.tsx';
+import { TimesProvider } from '../text/use-times.tsx';
 import { ErrorBoundary, RenderError } from '../ui/error-boundary.tsx';
 import { ToastProvider } from '../ui/toasts.tsx';
 import { useChatState } from './chat-provider.tsx';

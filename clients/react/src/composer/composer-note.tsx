@@ -3,7 +3,7 @@ import type { Conversation, Draft, Timeline } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import type { ReactNode, RefObject } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { getRowSummary } from '../timeline/row-text.ts';
 

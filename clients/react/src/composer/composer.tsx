@@ -45,7 +45,7 @@ import { isSendKey } from './enter-key.ts';
 import { applyFormatKey } from './format-keys.ts';
 import { type Mentions, useMentions } from './mentions.ts';
 import { type StagedPreview, useStagedPreview } from './staged-preview.ts';
-import { parseDraft } from './parse-draft.ts';
+import { parseDraft } from '../markup/parse-draft.ts';
 import { useIsBoxed, useIsTouch } from './use-is-touch.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
 import { useSelectionChange } from './use-selection-change.ts';

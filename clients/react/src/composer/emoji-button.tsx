@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { EmojiPopover, type EmojiPopoverHandle } from './emoji-popover.tsx';
+import { EmojiPopover, type EmojiPopoverHandle } from '../emoji/emoji-popover.tsx';
 import { insertText } from './mentions.ts';
 
 interface EmojiButtonProps {

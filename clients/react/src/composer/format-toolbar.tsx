@@ -10,10 +10,10 @@ import {
 } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { FormattedText } from '../timeline/formatted-text.tsx';
+import { FormattedText } from '../markup/formatted-text.tsx';
 import { EmojiButton } from './emoji-button.tsx';
 import { insertLink, startMention, toggleCode, toggleLines, toggleStyle } from './format-edits.ts';
-import { parseDraft } from './parse-draft.ts';
+import { parseDraft } from '../markup/parse-draft.ts';
 import { useIsBoxed } from './use-is-touch.ts';
 import './format-toolbar.css';
 import { getFlip } from '../i18n/direction.ts';

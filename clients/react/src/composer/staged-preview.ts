@@ -6,7 +6,7 @@ import { useHasFeature } from '@parley/sdk/internal';
 import { isKnownPlaintext } from '@parley/sdk/internal';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { findLinks, type LinkFinder } from '@parley/sdk/markup';
-import { useShortLinks } from '../timeline/use-short-links.ts';
+import { useShortLinks } from '../markup/use-short-links.ts';
 import { areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { useFiles } from '../media/files.tsx';
 

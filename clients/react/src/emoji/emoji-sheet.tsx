@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { InlineConfirm } from '../ui/inline-confirm.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useRetainFocus } from '../ui/use-retain-focus.ts';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeError, getReason } from '../text/reason-text.ts';
 import { useCatalog, useCustomEmoji } from './catalog.ts';

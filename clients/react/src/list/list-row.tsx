@@ -4,13 +4,13 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon, Tick } from '../ui/icons.tsx';
-import { getTitle, useName } from '../chat/use-title.ts';
+import { getTitle, useName } from '../names/use-title.ts';
 import { getAvailability, getTextDirection, useUserPresence } from '@parley/sdk/internal';
-import { useTimes } from '../chat/use-times.tsx';
+import { useTimes } from '../text/use-times.tsx';
 import { StatusEmoji } from '../people/status-emoji.tsx';
 import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
-import { MessageSummary } from '../timeline/inline-text.tsx';
+import { MessageSummary } from '../markup/inline-text.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface ListRowProps {

@@ -1,6 +1,6 @@
 /** Opens a conversation's menu from its row, with a right click, a long press or the menu key. */
 import { type MouseEvent, type ReactNode, type RefObject, useCallback, useRef } from 'react';
-import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
+import { ConversationMenu, type ConversationMenuHandle } from './conversation-menu.tsx';
 import { useLongPress } from '../ui/use-long-press.ts';
 
 interface RowMenu {

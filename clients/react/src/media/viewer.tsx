@@ -5,8 +5,8 @@ import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState }
 import { createPortal } from 'react-dom';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { useBack } from '../ui/use-back.ts';
-import { useTimes } from '../chat/use-times.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useTimes } from '../text/use-times.tsx';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind } from './file-kind.ts';
 import { saveUrl } from './save.ts';

@@ -4,7 +4,7 @@ import { canVoteIn, useHasFeature, usePoll } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { useName, useIsReadOnly } from '../chat/use-title.ts';
+import { useName, useIsReadOnly } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 

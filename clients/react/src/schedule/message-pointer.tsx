@@ -3,9 +3,9 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useHost } from '../ui/host.ts';
-import { useTitle } from '../chat/use-title.ts';
+import { useTitle } from '../names/use-title.ts';
 import { describeReason } from '../text/reason-text.ts';
-import { QuoteText } from '../timeline/inline-text.tsx';
+import { QuoteText } from '../markup/inline-text.tsx';
 
 interface PointerProps {
   readonly conversationId: string;

@@ -7,7 +7,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
-import { parseDraft } from '../composer/parse-draft.ts';
+import { parseDraft } from '../markup/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '../ui/toasts.tsx';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';

@@ -15,7 +15,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useMemo, useRef, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
 import { useKnownMembers } from '@parley/sdk/internal';
-import { parseDraft } from '../composer/parse-draft.ts';
+import { parseDraft } from '../markup/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
 import { toMarkup } from '@parley/sdk/markup';
 import { useFiles, useConversationScope } from '../media/files.tsx';

@@ -1,7 +1,7 @@
 /** The buttons below a bot or system message. A pressed button stays pending until the server has recorded the press. */
 import type { MessageRow } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
-import { useIsReadOnly } from '../chat/use-title.ts';
+import { useIsReadOnly } from '../names/use-title.ts';
 import { useToast } from '../ui/toasts.tsx';
 import { useAction } from '../ui/use-action.ts';
 import { describeLimitOrReason } from '../text/limit-text.ts';

@@ -2,7 +2,7 @@
 import type { HoleRow, Timeline } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useLayout } from '../ui/layout.ts';
-import { useTimes } from '../chat/use-times.tsx';
+import { useTimes } from '../text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 import { useDelay } from '../ui/use-delay.ts';

@@ -7,7 +7,7 @@ import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { wouldStartPlaintext } from '@parley/sdk/internal';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

@@ -5,7 +5,7 @@ import { Icon, type IconName } from '../ui/icons.tsx';
 import { useLayout } from '../ui/layout.ts';
 import type { MenuAnchor } from '../ui/menu.ts';
 import { useHasFeature } from '@parley/sdk/internal';
-import { useIsReadOnly } from '../chat/use-title.ts';
+import { useIsReadOnly } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { MessageSlot } from '../user-data/slots.tsx';
 import { hasReacted, useQuickReactions } from './reactions.tsx';

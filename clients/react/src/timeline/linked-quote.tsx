@@ -13,14 +13,14 @@ import {
   useRef,
   useState,
 } from 'react';
-import { useName, useTitle } from '../chat/use-title.ts';
+import { useName, useTitle } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { toBlocks } from '@parley/sdk/markup';
 import { useNearViewport } from '../media/attachments.tsx';
 import { useConversationScope } from '../media/files.tsx';
-import { QuoteText } from './inline-text.tsx';
+import { QuoteText } from '../markup/inline-text.tsx';
 import { getHueStyle } from './sender.tsx';
-import { type InternalLink, LinkContext, TextLink } from './text-link.tsx';
+import { type InternalLink, LinkContext, TextLink } from '../markup/text-link.tsx';
 import './linked-quote.css';
 
 type Target = NonNullable<InternalLink['message']>;

@@ -4,7 +4,7 @@ import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { QuoteText } from './inline-text.tsx';
+import { QuoteText } from '../markup/inline-text.tsx';
 
 interface PinsProps {
   readonly conversation: Conversation;

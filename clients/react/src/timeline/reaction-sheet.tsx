@@ -3,7 +3,7 @@ import type { Conversation, MessageRow, Reactor } from '@parley/sdk';
 import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useRequest } from '../ui/use-request.ts';

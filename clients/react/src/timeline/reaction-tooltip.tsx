@@ -2,7 +2,7 @@
 import { callMethod, type MessageRow } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useId } from 'react';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useRequest } from '../ui/use-request.ts';
 

@@ -26,8 +26,8 @@ import {
 import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
 import { getDeleteScopes, useHasFeature } from '@parley/sdk/internal';
-import { useIsReadOnly } from '../chat/use-title.ts';
-import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
+import { useIsReadOnly } from '../names/use-title.ts';
+import { EmojiPopover, type EmojiPopoverHandle } from '../emoji/emoji-popover.tsx';
 import { useCopy } from '../ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MessageSlot } from '../user-data/slots.tsx';

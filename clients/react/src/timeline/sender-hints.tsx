@@ -2,7 +2,7 @@
 import type { Conversation, MessageRow, User } from '@parley/sdk';
 import { useClient, usePermissions, usePerson, useStore } from '@parley/sdk/react';
 import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
-import { useIsReadOnly } from '../chat/use-title.ts';
+import { useIsReadOnly } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 import { useToast } from '../ui/toasts.tsx';

@@ -5,7 +5,7 @@ import type { CSSProperties, ReactNode } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';
 import { deriveFlag } from '../art/flag-pattern.ts';
 import { FlagAvatar } from '../art/flag.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { ProfileButton } from '../people/profile-button.tsx';
 import { StatusEmoji } from '../people/status-emoji.tsx';

@@ -3,7 +3,7 @@ import type { ServiceRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { useDistinctName } from '../chat/duplicate-names.tsx';
+import { useDistinctName } from '../names/duplicate-names.tsx';
 import { useHost } from '../ui/host.ts';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';

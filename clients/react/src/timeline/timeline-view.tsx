@@ -14,14 +14,14 @@ import {
   useRef,
   useState,
 } from 'react';
-import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
+import { DuplicateNamesProvider } from '../names/duplicate-names.tsx';
 import { isCalledChannel, type Layout, useLayout } from '../ui/layout.ts';
 import type { MenuAnchor } from '../ui/menu.ts';
 import { type Host, useHost } from '../ui/host.ts';
 import { type HasFeature, useHasFeature } from '@parley/sdk/internal';
 import { useLongPress } from '../ui/use-long-press.ts';
-import { useIsReadOnly } from '../chat/use-title.ts';
-import { useTimes } from '../chat/use-times.tsx';
+import { useIsReadOnly } from '../names/use-title.ts';
+import { useTimes } from '../text/use-times.tsx';
 import { getKeyName } from '../keys/keys.ts';
 import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { getDayKey } from '../text/times.ts';

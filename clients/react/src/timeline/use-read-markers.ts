@@ -3,7 +3,7 @@
  */
 import type { Conversation } from '@parley/sdk';
 import { type RefObject, useEffect, useRef } from 'react';
-import { isPageAttended, onPageAttended } from '../chat/attention.ts';
+import { isPageAttended, onPageAttended } from '../ui/attention.ts';
 import { SeenRows } from './seen-rows.ts';
 
 const HALF = 0.5;

@@ -3,7 +3,7 @@ import type { Conversation, Timeline } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { useState } from 'react';
 import { useHasFeature } from '@parley/sdk/internal';
-import { useIsReadOnly } from '../chat/use-title.ts';
+import { useIsReadOnly } from '../names/use-title.ts';
 import { useUserData } from '../user-data/slots.tsx';
 import { useHost } from '../ui/host.ts';
 

@@ -5,9 +5,9 @@
 import type { WaitingRow } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
-import { useDistinctName } from '../chat/duplicate-names.tsx';
+import { useDistinctName } from '../names/duplicate-names.tsx';
 import { useLayout } from '../ui/layout.ts';
-import { useTimes } from '../chat/use-times.tsx';
+import { useTimes } from '../text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 import type { FeedItemProps } from './message-row.tsx';

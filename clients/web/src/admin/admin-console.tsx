@@ -2,7 +2,7 @@
 import type { Auth } from '@parley/sdk/auth';
 import type { ReactNode } from 'react';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
-import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';
+import { TimesProvider } from '@parley/react/internal/text/use-times.tsx';
 import { ToastProvider } from '@parley/react/internal/ui/toasts.tsx';
 import './admin.css';
 import { Applications } from './applications.tsx';

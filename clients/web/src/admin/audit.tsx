@@ -1,6 +1,6 @@
 /** The audit log page. */
 import { type ReactNode, useState } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import type { AuditEntry } from './contract.ts';
 import { type AdminClient, useList, useAdmin } from './admin-client.ts';

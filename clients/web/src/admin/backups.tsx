@@ -1,6 +1,6 @@
 /** The backups page. It lists backups, shows whether they can be restored, and lets the operator start a new one. */
 import type { ReactNode } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import type { ListBackupsResponse } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, formatBytes, ErrorMessage } from './components.tsx';

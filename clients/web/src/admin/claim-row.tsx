@@ -2,7 +2,7 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';

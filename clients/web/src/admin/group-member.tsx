@@ -1,7 +1,7 @@
 /** A group member, and the actions that a server admin can take on them. */
 import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';

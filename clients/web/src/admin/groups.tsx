@@ -2,7 +2,7 @@
 import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Group, ListGroupsResponse } from './contract.ts';
 import { getErrorText, useQuery, useAdmin } from './admin-client.ts';

@@ -1,6 +1,6 @@
 /** The integrations page: bots, URLs that receive events, and service tokens. */
 import { type ReactNode, useState } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import type { TestWebhookResponse, Webhook } from './contract.ts';
 import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import {

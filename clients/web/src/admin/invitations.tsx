@@ -1,6 +1,6 @@
 /** Invites new users by email or link, and lists the invitations of imported users and the sign-up links. */
 import type { ReactNode } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useList, useAdmin, useQuery, type ListResult } from './admin-client.ts';
 import { ClaimList } from './claim-list.tsx';
 import { ActionButton, Rows, Section } from './components.tsx';

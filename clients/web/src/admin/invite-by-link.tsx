@@ -1,6 +1,6 @@
 /** Creates a sign-up link. The link then replaces the form, so that a second click cannot create another. */
 import { type ReactNode, useId, useRef, useState } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { parseJoinCode } from '@parley/sdk/internal';
 import { ShareLink } from '../account/share-link.tsx';

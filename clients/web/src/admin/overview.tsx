@@ -1,7 +1,7 @@
 /** The overview page: overall health at a glance, and where to look if something is wrong. */
 import type { ReactNode } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import type { Cluster, ServerStatus } from './contract.ts';
 import { getNodeStatus } from './health.ts';
 import { HealthSummary } from './health-summary.tsx';

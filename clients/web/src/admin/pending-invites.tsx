@@ -1,6 +1,6 @@
 /** Lists the unused invitations of new users, with the outcome of each email. */
 import { type ReactNode, useState } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAdmin, useQuery, type ListResult } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, Rows, Section } from './components.tsx';

@@ -1,7 +1,7 @@
 /** The page for reviewing user reports, acting on them, and closing them with a note on the action taken. */
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import type { Report, User } from './contract.ts';
 import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import { ActionButton, TextField, DetailList, Section, Rows, ErrorMessage } from './components.tsx';

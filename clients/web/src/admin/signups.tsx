@@ -1,6 +1,6 @@
 /** The sign-ups that wait for an admin's approval. */
 import { type ReactNode, useState } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAdmin, useList, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Rows, Section } from './components.tsx';

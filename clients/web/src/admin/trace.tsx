@@ -1,6 +1,6 @@
 /** Traces a message's path, to show why it was delayed or why a user was not notified. */
 import { type ReactNode, useId } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import type { PushDelivery, TracedHop } from './contract.ts';
 import { formatDuration, formatHopTimes } from './hop-times.ts';

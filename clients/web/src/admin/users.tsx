@@ -1,7 +1,7 @@
 /** The users page: searches accounts by name, and shows one account with the available operator actions. */
 import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { strings } from '../i18n/strings.ts';

@@ -3,7 +3,7 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { useBack } from '@parley/react/internal/ui/use-back.ts';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 
 interface CallDialogProps {
   readonly label: string;

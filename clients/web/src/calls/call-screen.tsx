@@ -3,7 +3,7 @@ import { type Call, type CallEnd, formatCallDuration } from '@parley/sdk/calls';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { CallBar } from './call-bar.tsx';

@@ -3,7 +3,7 @@ import type { CallPeer } from '@parley/sdk/calls';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useName } from '@parley/react/internal/chat/use-title.ts';
+import { useName } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 
 type Track = MediaStreamTrack | undefined;

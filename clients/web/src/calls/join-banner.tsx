@@ -3,7 +3,7 @@ import type { CallState } from '@parley/sdk/calls';
 import { useMe } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { useName } from '@parley/react/internal/chat/use-title.ts';
+import { useName } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 

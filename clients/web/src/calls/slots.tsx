@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useHasFeature, watchTopic } from '@parley/sdk/internal';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import {

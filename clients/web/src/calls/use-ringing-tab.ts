@@ -2,7 +2,7 @@
 import { electTab } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
-import { isPageAttended } from '@parley/react/internal/chat/attention.ts';
+import { isPageAttended } from '@parley/react/internal/ui/attention.ts';
 import { canPlayAudio } from '../notifications/sounds.ts';
 
 export function useIsRingingTab(callId: string): boolean {

@@ -23,7 +23,7 @@ import { NotifierSlot } from '../notifications/slots.tsx';
 import { ProbedStatusTab } from '../status/probed-status-tab.tsx';
 import { useIsLate } from '@parley/react/internal/status/status-tab.tsx';
 import { strings } from '../i18n/strings.ts';
-import { LinkContext } from '@parley/react/internal/timeline/text-link.tsx';
+import { LinkContext } from '@parley/react/internal/markup/text-link.tsx';
 import { UserDataLoader } from '../user-data/loader.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
 import { SETUP_KEY } from '../workspace/workspace.ts';
@@ -57,7 +57,7 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useBack } from '@parley/react/internal/ui/use-back.ts';
 import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
 import { useShellKeys } from './use-shell-keys.ts';
-import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';
+import { TimesProvider } from '@parley/react/internal/text/use-times.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 interface ChatProps {

@@ -9,7 +9,7 @@ import { requestSearch } from '../search/search-request.ts';
 import { ConversationBody } from '@parley/react/internal/chat/conversation-body.tsx';
 import { ConversationTitle } from '@parley/react/internal/chat/conversation-title.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { openConversation } from '../navigation/route.ts';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';

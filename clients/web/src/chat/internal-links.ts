@@ -1,6 +1,6 @@
 /** Opens links to this server's conversations, messages and invitations without leaving the page. */
 import { parseJoinCode, parseConversationLink } from '@parley/sdk/internal';
-import type { InternalLink } from '@parley/react/internal/timeline/text-link.tsx';
+import type { InternalLink } from '@parley/react/internal/markup/text-link.tsx';
 import { openConversation, openThreadPanel } from '../navigation/route.ts';
 
 export function resolveInternalLink(href: string, showJoin: () => void): InternalLink | undefined {

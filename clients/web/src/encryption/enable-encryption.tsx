@@ -7,7 +7,7 @@ import { useInfo, usePerson } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getMetadata, getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

@@ -3,7 +3,7 @@ import type { Conversation, Info } from '@parley/sdk';
 import { useClient, useInfo } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useName } from '@parley/react/internal/chat/use-title.ts';
+import { useName } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { EnableEncryption } from './enable-encryption.tsx';
 import { isKnownPlaintext, wouldStartPlaintext } from '@parley/sdk/internal';

@@ -3,7 +3,7 @@ import { type ReactNode, useCallback } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useRoute } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useName } from '@parley/react/internal/chat/use-title.ts';
+import { useName } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { GroupedCode } from './grouped-code.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';

@@ -2,7 +2,7 @@
 import type { Conversation, MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useCallback, useMemo, useRef } from 'react';
-import { DuplicateNamesProvider } from '@parley/react/internal/chat/duplicate-names.tsx';
+import { DuplicateNamesProvider } from '@parley/react/internal/names/duplicate-names.tsx';
 import { useLongPress } from '@parley/react/internal/ui/use-long-press.ts';
 import { getDayKey } from '@parley/react/internal/text/times.ts';
 import { DayDivider, PlaintextDivider } from '@parley/react/internal/timeline/dividers.tsx';

@@ -10,7 +10,7 @@ import {
   useOpenedConversation,
 } from '@parley/react/internal/chat/open-conversation.ts';
 import { useEdits } from '@parley/react/internal/chat/use-edits.ts';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { ConversationScopeProvider } from '@parley/react/internal/media/files.tsx';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
 import { openConversation, openThreadPanel } from '../navigation/route.ts';

@@ -4,11 +4,11 @@ import { useStore } from '@parley/sdk/react';
 import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
+import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '@parley/react/internal/media/file-kind.ts';
-import { FormattedText } from '@parley/react/internal/timeline/formatted-text.tsx';
+import { FormattedText } from '@parley/react/internal/markup/formatted-text.tsx';
 import '../styles/pages.css';
 
 interface MessageItemProps {

@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';

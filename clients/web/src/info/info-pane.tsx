@@ -13,11 +13,11 @@ import {
   ConversationMenu,
   type ConversationMenuHandle,
   usePinItem,
-} from '@parley/react/internal/chat/conversation-menu.tsx';
+} from '@parley/react/internal/list/conversation-menu.tsx';
 import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { ChannelActions, ChannelSwitches } from '../channels/channel-actions.tsx';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
-import { useIsReadOnly, useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { EncryptionStatus } from '../encryption/encryption-status.tsx';
 import { PhotoButton } from '../media/photo-button.tsx';
 import { StatusSummary } from '../people/status-summary.tsx';

@@ -6,7 +6,7 @@ import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason } from '@parley/react/internal/text/reason-text.ts';

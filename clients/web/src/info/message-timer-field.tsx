@@ -2,7 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '@parley/react/internal/text/message-timer.ts';
 import { canSetTimer, getActingRole, useHasFeature } from '@parley/sdk/internal';

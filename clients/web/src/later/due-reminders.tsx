@@ -2,10 +2,10 @@
 import { type Conversation, type MessageRow, parseReminder } from '@parley/sdk';
 import { useClient, useStore, useTimeline } from '@parley/sdk/react';
 import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react';
-import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
+import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attention.ts';
 import { useHasFeature } from '@parley/sdk/internal';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { MessagePointer } from '@parley/react/internal/schedule/message-pointer.tsx';
 import { formatDueTime } from '@parley/react/internal/schedule/schedule-text.ts';
 import { ReminderList } from '@parley/react/internal/schedule/scheduled-list.tsx';

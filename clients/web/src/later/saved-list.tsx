@@ -6,12 +6,12 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openConversation } from '../navigation/route.ts';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { useIsReadOnly, useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
+import { useIsReadOnly, useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { PlaceName, StoredMessage } from '../excerpts/message-item.tsx';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
-import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
+import { QuoteText } from '@parley/react/internal/markup/inline-text.tsx';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';
 
 const SHOWN_AT_ONCE = 30;

@@ -3,7 +3,7 @@ import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type RefObject, useEffect } from 'react';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { serializeElement, type CaptureMode } from './serialize-element.ts';
 import { clearSnapshotText, saveSnapshot } from './save-snapshot.ts';
 import type { SerializedNode } from './snapshot.ts';

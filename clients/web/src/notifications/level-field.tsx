@@ -2,8 +2,8 @@
 import { type Conversation, notifyLevel } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../unread/current-notifications.ts';
 

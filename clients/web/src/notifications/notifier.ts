@@ -8,9 +8,9 @@ import {
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
-import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
+import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attention.ts';
 import { openConversation, useRoute } from '../navigation/route.ts';
-import { getTitle } from '@parley/react/internal/chat/use-title.ts';
+import { getTitle } from '@parley/react/internal/names/use-title.ts';
 import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';

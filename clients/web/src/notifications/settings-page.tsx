@@ -3,7 +3,7 @@ import type { NotificationSettings } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';

@@ -18,7 +18,7 @@ import { openConversation } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { getAvailability, useHasFeature, useUserPresence } from '@parley/sdk/internal';
 import { formatPresence } from '@parley/react/internal/chat/use-presence.ts';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getDisplayName, getHandle } from '@parley/react/internal/text/names.ts';
 import { ProfileContext } from '@parley/react/internal/people/profile-button.tsx';

@@ -2,7 +2,7 @@
 import { useClient, useConnection, useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { ProfileDialog } from '../chat/web-screens.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { ProfileContext, type ProfileView } from '@parley/react/internal/people/profile-button.tsx';
 
 export function ProfileProvider({ children }: { readonly children: ReactNode }): ReactNode {

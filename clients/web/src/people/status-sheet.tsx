@@ -7,7 +7,7 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import {
   EmojiPopover,
   type EmojiPopoverHandle,
-} from '@parley/react/internal/composer/emoji-popover.tsx';
+} from '@parley/react/internal/emoji/emoji-popover.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseLocalTime, toLocalTime } from '@parley/react/internal/schedule/due-times.ts';

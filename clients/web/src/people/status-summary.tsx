@@ -2,7 +2,7 @@
 import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { formatExpiry } from './profile-times.ts';

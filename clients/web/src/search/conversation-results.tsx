@@ -1,7 +1,7 @@
 /** Search within one conversation, and the lists of its media, files, links and pinned messages. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useState } from 'react';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { MessageResults } from './message-results.tsx';
 import { PinList } from './pin-list.tsx';

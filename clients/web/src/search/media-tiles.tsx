@@ -2,7 +2,7 @@
 import type { Attachment, FoundMessage } from '@parley/sdk';
 import { type ReactNode, useRef } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useNearViewport } from '@parley/react/internal/media/attachments.tsx';
 import { getFileKind } from '@parley/react/internal/media/file-kind.ts';

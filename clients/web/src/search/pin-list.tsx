@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
+import { QuoteText } from '@parley/react/internal/markup/inline-text.tsx';
 
 interface PinListProps {
   readonly conversation: Conversation;

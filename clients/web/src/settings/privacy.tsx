@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
-import { useName } from '@parley/react/internal/chat/use-title.ts';
+import { useName } from '@parley/react/internal/names/use-title.ts';
 import {
   setLinkPreviews,
   areLinkPreviewsOn,

@@ -2,7 +2,7 @@
 import type { Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useContext } from 'react';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import {
   EncryptionContext,
   useEncryption,

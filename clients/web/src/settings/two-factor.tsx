@@ -5,7 +5,7 @@ import { TotpSecret } from '../account/totp-secret.tsx';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { hasPasskeys, createPasskey } from '../account/passkey.ts';
 import { RecoveryCodes } from '../account/recovery-codes.tsx';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';

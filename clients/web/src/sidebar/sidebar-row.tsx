@@ -6,7 +6,7 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import { useHasCall } from '../calls/slots.tsx';
 import { getAvailability, useUserPresence } from '@parley/sdk/internal';
-import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { StatusEmoji } from '@parley/react/internal/people/status-emoji.tsx';
 import { getHandle } from '@parley/react/internal/text/names.ts';

@@ -10,7 +10,7 @@ import type { ListPaneProps } from '../chat/list-modules.ts';
 import { openPage, usePageRoute } from '../navigation/route.ts';
 import { getAvailability, useHasFeature } from '@parley/sdk/internal';
 import { TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { requestSearch } from '../search/search-request.ts';

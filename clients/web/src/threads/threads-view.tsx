@@ -6,14 +6,14 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openThreadPanel, useRoute, useThreadRoute } from '../navigation/route.ts';
-import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { useTimes } from '@parley/react/internal/text/use-times.tsx';
+import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { Excerpt, markAsRead, type ReplyProps } from '../excerpts/excerpt.tsx';
 import { PlaceName } from '../excerpts/message-item.tsx';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';
-import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
+import { QuoteText } from '@parley/react/internal/markup/inline-text.tsx';
 
 /** Each card loads its thread. */
 const CARDS_AT_ONCE = 10;

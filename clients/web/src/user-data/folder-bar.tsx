@@ -3,7 +3,7 @@ import type { Folder, UserData } from '@parley/sdk';
 import { useConversations, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { EditFoldersSheet } from './folder-sheets.tsx';
 

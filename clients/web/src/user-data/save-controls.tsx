@@ -2,7 +2,7 @@
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import type { SaveProps } from '@parley/react/internal/ui/host-user-data.ts';

@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { createPortal } from 'react-dom';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
+import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';

@@ -4,7 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useRequest } from '../ui/use-request.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';

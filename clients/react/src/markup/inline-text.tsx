@@ -1,7 +1,7 @@
 /** Renders a message on one line, for the conversation list, reply quotes and the pinned messages bar. */
 import { type Quote, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
-import { useName } from '../chat/use-title.ts';
+import { useName } from '../names/use-title.ts';
 import { divideClusters } from '@parley/sdk/markup';
 import { strings } from '../i18n/strings.ts';
 

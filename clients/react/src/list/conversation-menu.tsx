@@ -8,7 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { FolderMenuSlot } from '../user-data/slots.tsx';
 import { useLayout } from '../ui/layout.ts';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from '../ui/menu.ts';
-import { useIsReadOnly } from './use-title.ts';
+import { useIsReadOnly } from '../names/use-title.ts';
 
 export interface ConversationMenuHandle {
   /** `from` is the control that receives focus when the menu closes. */

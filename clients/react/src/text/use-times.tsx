@@ -4,8 +4,8 @@
  */
 import { useStore } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
-import { Calendar } from '../text/calendar.ts';
-import type { TimeFormatter } from '../text/times.ts';
+import { Calendar } from './calendar.ts';
+import type { TimeFormatter } from './times.ts';
 import { getLocale } from '../i18n/strings.ts';
 
 const CHECK_INTERVAL_MS = 15_000;
