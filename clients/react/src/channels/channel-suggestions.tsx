@@ -11,7 +11,7 @@ import {
   useState,
 } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { insertText } from '../composer/mentions.ts';
+import { insertText } from '../ui/insert-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { completesName, getKnownChannels } from '@parley/sdk/internal';
 import { useLiveRequest } from './live-request.tsx';

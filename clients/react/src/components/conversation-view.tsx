@@ -16,7 +16,7 @@ import { ConversationMenu, type ConversationMenuHandle } from '../list/conversat
 import { ConversationTitle } from '../chat/conversation-title.tsx';
 import type { Host } from '../ui/host.ts';
 import { HostOverride } from '../ui/host-override.tsx';
-import { ThreadPanel } from '../chat/lazy-screens.tsx';
+import { ThreadPanel } from '../chat/lazy-thread-panel.tsx';
 import { useTitle } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { LiveRegion } from '../status/live-region.tsx';

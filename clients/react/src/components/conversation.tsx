@@ -3,7 +3,7 @@ import type { Conversation as SdkConversation } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { ConversationBody } from '../chat/conversation-body.tsx';
 import { HostOverride } from '../ui/host-override.tsx';
-import { ThreadPanel as Thread } from '../chat/lazy-screens.tsx';
+import { ThreadPanel as Thread } from '../chat/lazy-thread-panel.tsx';
 import { useTitle } from '../names/use-title.ts';
 import { ConnectionStatus, ConversationView, type ViewOptions } from './conversation-view.tsx';
 import { ProblemBanner } from './problems.tsx';

@@ -2,7 +2,7 @@
 import type { Conversation, OutgoingFile } from '@parley/sdk';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { lazyScreen } from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';
 import type { MenuContext } from './composer-menu.tsx';

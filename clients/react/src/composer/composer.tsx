@@ -25,7 +25,7 @@ import {
   useState,
 } from 'react';
 import { useLayout } from '../ui/layout.ts';
-import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
 import { countCodePoints } from '../text/form-text.ts';
@@ -57,6 +57,10 @@ import { StagedList } from '../media/staged-list.tsx';
 import { StagedPreviewNote } from './staged-preview-note.tsx';
 import { useAction } from '../ui/use-action.ts';
 import { isImeKey } from '../ui/ime.ts';
+
+const ChannelSuggestions = lazyScreen(
+  async () => (await import('../channels/channel-suggestions.tsx')).ChannelSuggestions,
+);
 
 interface ComposerProps {
   readonly conversation: Conversation;

@@ -4,7 +4,7 @@ import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../emoji/emoji-popover.tsx';
-import { insertText } from './mentions.ts';
+import { insertText } from '../ui/insert-text.ts';
 
 interface EmojiButtonProps {
   readonly conversation: Conversation;

@@ -2,6 +2,7 @@
 import type { Conversation, User } from '@parley/sdk';
 import { findBegunMention, type MentionOption, useMentionOptions } from '@parley/sdk/internal';
 import { type RefObject, useState } from 'react';
+import { insertText } from '../ui/insert-text.ts';
 
 export interface Mentions {
   /** The suggestions that match the input. Empty if no mention is being typed. */
@@ -47,19 +48,4 @@ export function useMentions(
     return true;
   };
   return { options, active, isOutsider, select, onKey, update };
-}
-
-/**
- * Replaces the field's text from `from` to the caret, and returns the full text. The field is updated synchronously, so
- * that the next keystroke lands after the inserted text.
- */
-export function insertText(
-  area: HTMLTextAreaElement,
-  text: string,
-  from: number = area.selectionStart,
-): string {
-  area.setRangeText(text, from, area.selectionEnd, 'end');
-  // Let the suggestion popup close first.
-  requestAnimationFrame(() => area.focus());
-  return area.value;
 }

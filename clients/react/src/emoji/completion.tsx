@@ -1,6 +1,6 @@
 /** Suggests emoji for the `:name` before the caret. Focus stays in the text field. */
 import { type ReactNode, type RefObject, useEffect, useId, useLayoutEffect, useState } from 'react';
-import { insertText } from '../composer/mentions.ts';
+import { insertText } from '../ui/insert-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';

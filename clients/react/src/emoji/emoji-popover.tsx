@@ -1,12 +1,15 @@
 /** A popover that shows the emoji picker next to its anchor. */
 import { forwardRef, type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
-import { EmojiPanel, EmojiSheet } from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { openMenuAt } from '../ui/menu.ts';
 import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFocused } from '../ui/focus.ts';
 import { isImeKey } from '../ui/ime.ts';
+
+const EmojiPanel = lazyScreen(async () => (await import('./emoji-panel.tsx')).EmojiPanel);
+const EmojiSheet = lazyScreen(async () => (await import('./emoji-sheet.tsx')).EmojiSheet);
 
 export interface EmojiPopoverHandle {
   readonly open: (near: Element | undefined) => void;

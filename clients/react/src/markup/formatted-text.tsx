@@ -6,7 +6,7 @@ import { createPortal } from 'react-dom';
 import { Icon } from '../ui/icons.tsx';
 import { useLayout } from '../ui/layout.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
-import { UserGroupSheet } from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useHost, useRoot } from '../ui/host.ts';
 import { useHasFeature } from '@parley/sdk/internal';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
@@ -17,6 +17,10 @@ import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
 import { TextLink } from './text-link.tsx';
 import { useShortLinks } from './use-short-links.ts';
+
+const UserGroupSheet = lazyScreen(
+  async () => (await import('./user-group-sheet.tsx')).UserGroupSheet,
+);
 
 interface FormattedTextProps {
   readonly text: Text;

@@ -10,7 +10,7 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../ui/icons.tsx';
-import { lazyScreen } from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind, getPreviewKind } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';

@@ -16,13 +16,7 @@ import {
 import { flushSync } from 'react-dom';
 import { Icon } from '../ui/icons.tsx';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from '../ui/menu.ts';
-import {
-  DeleteSheet,
-  ReactionSheet,
-  ReceiptSheet,
-  RemindSheet,
-  ReportSheet,
-} from '../chat/lazy-screens.tsx';
+import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useBack } from '../ui/use-back.ts';
 import { useToggle } from '../ui/use-toggle.ts';
 import { getDeleteScopes, useHasFeature } from '@parley/sdk/internal';
@@ -39,6 +33,14 @@ import { type Action, getActions } from './row-actions.ts';
 import { useMe } from '@parley/sdk/react';
 import { useHost } from '../ui/host.ts';
 import { RowShortcuts } from './row-shortcuts.tsx';
+
+const DeleteSheet = lazyScreen(async () => (await import('./delete-sheet.tsx')).DeleteSheet);
+const ReactionSheet = lazyScreen(async () => (await import('./reaction-sheet.tsx')).ReactionSheet);
+const ReceiptSheet = lazyScreen(async () => (await import('./receipts.tsx')).ReceiptSheet);
+const RemindSheet = lazyScreen(
+  async () => (await import('../schedule/schedule-sheets.tsx')).RemindSheet,
+);
+const ReportSheet = lazyScreen(async () => (await import('../info/report-sheet.tsx')).ReportSheet);
 
 export interface RowMenuHandle {
   readonly open: (key: string, near: MenuAnchor) => void;

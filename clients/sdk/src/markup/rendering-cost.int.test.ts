@@ -56,7 +56,7 @@ const join = (pieces: readonly { text: string }[]): string =>
   pieces.map(({ text }) => text).join('');
 const listPieces = (text: Text): Segment[] => toBlocks(text).flatMap(({ pieces }) => pieces);
 
-/** The DOM nodes that timeline/formatted-text.tsx creates, without syntax highlighting. */
+/** The DOM nodes that markup/formatted-text.tsx creates, without syntax highlighting. */
 function countNodes(blocks: readonly Block[]): number {
   const inBlock = { text: 0, heading: 1, quote: 1, bullet: 2, number: 2, pre: 6, table: 4 };
   const inPiece = ({ text, styles, href, channel, mentions, isLiteral }: Segment): number => {

@@ -1,7 +1,7 @@
 /** Resolves the conversation in the URL. If the user is not a member, it may be a channel that they can preview. */
 import type { Client, Conversation } from '@parley/sdk';
 import { type ReactNode, useCallback, useMemo, useSyncExternalStore } from 'react';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 
 const ChannelPreview = lazyScreen(
   async () => (await import('./channel-preview.tsx')).ChannelPreview,

@@ -3,7 +3,12 @@ import { downscaler } from '@parley/react/internal/media/downscaler.ts';
 import { userDataStore } from '../user-data/loader.tsx';
 import type { Host } from '@parley/react/internal/ui/host.ts';
 import { PAGE_HOST } from './page-host.ts';
-import { getMessageLink, openConversation, openThreadPanel, watchLinks } from '../navigation/route.ts';
+import {
+  getMessageLink,
+  openConversation,
+  openThreadPanel,
+  watchLinks,
+} from '../navigation/route.ts';
 import { ForwardSheet, PdfPages } from './web-screens.tsx';
 import { downscaleInWorker } from '../media/picture-worker-client.ts';
 

@@ -40,10 +40,12 @@ import {
   Settings,
   ShareSheet,
 } from './web-screens.tsx';
-import { ThreadPanel, usePreloadScreens } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { ThreadPanel } from '@parley/react/internal/chat/lazy-thread-panel.tsx';
+import { usePreloadScreens } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { HostContext } from '@parley/react/internal/ui/host.ts';
 import { CHAT_HOST } from './chat-host.ts';
-import { type ListedConversation, useListModule } from './list-modules.ts';
+import type { ListedConversation } from '../list/list-pane-props.ts';
+import { useListModule } from './list-modules.ts';
 import {
   closeConversation,
   openConversation,

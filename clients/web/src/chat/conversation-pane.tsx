@@ -12,7 +12,7 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { openConversation } from '../navigation/route.ts';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 
 const PinList = lazyScreen(async () => (await import('../search/pin-list.tsx')).PinList);
 

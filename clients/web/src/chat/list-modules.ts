@@ -1,26 +1,7 @@
 /** Each layout has its own list pane. Only the active layout's code is part of the first load. */
-import type { Auth } from '@parley/sdk/auth';
-import { type ComponentType, type ReactNode, type RefObject, useEffect, useState } from 'react';
+import { type ComponentType, useEffect, useState } from 'react';
 import type { Layout } from '@parley/react/internal/ui/layout.ts';
-
-export interface ListedConversation {
-  readonly id: string;
-  readonly isUnread: boolean;
-}
-
-export interface ListPaneProps {
-  readonly auth: Auth;
-  readonly selected: string | undefined;
-  /** A pane with its own order stores its visible conversations here, for the shortcuts that switch between them. */
-  readonly listed: RefObject<readonly ListedConversation[] | undefined>;
-  /** Offers to link a device or to turn on notifications. */
-  readonly prompts: ReactNode;
-  readonly onOpen: (id: string, sequence?: number) => void;
-  readonly onMessage: (userId: string) => void;
-  readonly onNewChat: () => void;
-  readonly settings: () => void;
-  readonly help: () => void;
-}
+import type { ListPaneProps } from '../list/list-pane-props.ts';
 
 interface ListModule {
   readonly ListPane: ComponentType<ListPaneProps>;

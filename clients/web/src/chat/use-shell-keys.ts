@@ -3,7 +3,7 @@ import type { Client } from '@parley/sdk';
 import { type RefObject, useLayoutEffect } from 'react';
 import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { requestSearch } from '../search/search-request.ts';
-import type { ListedConversation } from './list-modules.ts';
+import type { ListedConversation } from '../list/list-pane-props.ts';
 import { openConversation } from '../navigation/route.ts';
 import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 

@@ -1,12 +1,6 @@
-/** The web client's own rarely used screens, which load on demand. */
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+/** The rarely used screens that the shell opens. They load on demand. */
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 
-export const ApproveSheet = lazyScreen(
-  async () => (await import('../encryption/approve-device.tsx')).ApproveSheet,
-);
-export const FindResults = lazyScreen(
-  async () => (await import('../search/search-results.tsx')).SearchResults,
-);
 export const FinishSetup = lazyScreen(
   async () => (await import('../onboarding/finish-setup.tsx')).FinishSetup,
 );
@@ -20,19 +14,7 @@ export const NewConversation = lazyScreen(
   async () => (await import('../info/new-conversation.tsx')).NewConversation,
 );
 export const PdfPages = lazyScreen(async () => (await import('../media/pdf-pages.tsx')).PdfPages);
-export const ProfileDialog = lazyScreen(
-  async () => (await import('../people/profile-dialog.tsx')).ProfileDialog,
-);
-export const RecoverySheet = lazyScreen(
-  async () => (await import('../encryption/recovery-code.tsx')).RecoverySheet,
-);
-export const SafetySheet = lazyScreen(
-  async () => (await import('../encryption/safety-number.tsx')).SafetySheet,
-);
 export const Settings = lazyScreen(async () => (await import('../settings/settings.tsx')).Settings);
 export const ShareSheet = lazyScreen(
   async () => (await import('../media/share-sheet.tsx')).ShareSheet,
-);
-export const UnlockSheet = lazyScreen(
-  async () => (await import('../encryption/unlock.tsx')).UnlockSheet,
 );

@@ -5,7 +5,7 @@
 import { isRotationPending, rotateKeys } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
-import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useRoute } from '../navigation/route.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -20,6 +20,11 @@ import {
   type EncryptionSheet,
   ShowSheetContext,
 } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
+
+const ApproveSheet = lazyScreen(async () => (await import('./approve-device.tsx')).ApproveSheet);
+const RecoverySheet = lazyScreen(async () => (await import('./recovery-code.tsx')).RecoverySheet);
+const SafetySheet = lazyScreen(async () => (await import('./safety-number.tsx')).SafetySheet);
+const UnlockSheet = lazyScreen(async () => (await import('./unlock.tsx')).UnlockSheet);
 
 type OpenSheet = EncryptionSheet | undefined;
 

@@ -6,7 +6,7 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { strings } from '../i18n/strings.ts';
 import { countActivity, formatCount } from '../unread/counts.ts';
 import { useActivityItems, useUnreadCounts } from '../unread/use-counts.ts';

@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ServerInvite } from '../account/server-invite.tsx';
 import { ShareLink } from '../account/share-link.tsx';

@@ -12,7 +12,7 @@ import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openPage } from '../navigation/route.ts';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useHasFeature, useConversationSearch, useSuggestedUsers } from '@parley/sdk/internal';
 import { showSidebarView } from '../navigation/sidebar-view.ts';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
@@ -23,9 +23,7 @@ export interface WelcomeProps {
   readonly onMessage: (userId: string) => void;
 }
 
-const InviteSheet = lazyScreen(
-  async () => (await import('./invite-people.tsx')).InviteSheet,
-);
+const InviteSheet = lazyScreen(async () => (await import('./invite-people.tsx')).InviteSheet);
 
 const USERS_MAX = 5;
 /** How often to poll for newly registered users while the current user is new. */

@@ -2,8 +2,8 @@
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { FindResults } from '../chat/web-screens.tsx';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
+import { FindResults } from '../search/lazy-results.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import {
   closeConversation,
   openConversation,

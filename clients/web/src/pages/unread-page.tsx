@@ -6,7 +6,7 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { openConversation } from '../navigation/route.ts';
 import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { strings } from '../i18n/strings.ts';
-import { needsAttention } from '../sidebar/sections.ts';
+import { needsAttention } from '../unread/needs-attention.ts';
 import { isDm } from '../unread/counts.ts';
 import { useRemindersId, useUnreadCounts } from '../unread/use-counts.ts';
 import { Excerpt, markAsRead, type ReplyProps } from '../excerpts/excerpt.tsx';

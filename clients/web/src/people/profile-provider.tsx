@@ -1,9 +1,11 @@
 /** Shows the profile dialogs outside the list and the timeline, whose rows can unmount while a dialog is open. */
 import { useClient, useConnection, useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { ProfileDialog } from '../chat/web-screens.tsx';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { ProfileContext, type ProfileView } from '@parley/react/internal/people/profile-button.tsx';
+
+const ProfileDialog = lazyScreen(async () => (await import('./profile-dialog.tsx')).ProfileDialog);
 
 export function ProfileProvider({ children }: { readonly children: ReactNode }): ReactNode {
   const [view, setView] = useState<ProfileView>();

@@ -1,5 +1,6 @@
 /** Arranges conversations into the sidebar's sections. New messages never change the order. */
-import { type ConversationSummary, type Folder, notifyLevel } from '@parley/sdk';
+import type { ConversationSummary, Folder } from '@parley/sdk';
+import { needsAttention } from '../unread/needs-attention.ts';
 
 export type SidebarFolder = Pick<Folder, 'id' | 'name' | 'conversationIds'>;
 
@@ -27,18 +28,6 @@ interface SectionOptions {
   readonly collapsed: readonly string[];
   readonly selected: string | undefined;
   readonly nowMs: number;
-}
-
-/** In a muted conversation, only a mention or the user's own mark needs attention. */
-export function needsAttention(
-  summary: Pick<
-    ConversationSummary,
-    'hasUnread' | 'hasMentions' | 'markedUnread' | 'notify' | 'muteUntilMs'
-  >,
-  nowMs: number,
-): boolean {
-  const { hasUnread, hasMentions, markedUnread } = summary;
-  return hasMentions || markedUnread || (hasUnread && notifyLevel(summary, nowMs) === 'all');
 }
 
 /** Returns the lines of the sidebar. Each section keeps the order of `summaries`. */

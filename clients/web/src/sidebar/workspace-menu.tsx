@@ -3,7 +3,7 @@ import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { InviteSheet } from '../onboarding/invite-people.tsx';
 import { useIsAdmin } from '../account/use-is-admin.ts';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
-import type { ListPaneProps } from '../chat/list-modules.ts';
+import type { ListPaneProps } from '../list/list-pane-props.ts';
 import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
 import { openPage } from '../navigation/route.ts';
 import { useHasFeature } from '@parley/sdk/internal';

@@ -5,8 +5,8 @@ import { type ReactNode, use, useLayoutEffect, useMemo, useRef, useState } from 
 import { useWorkspace } from '../workspace/workspace.ts';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
-import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
-import type { ListPaneProps } from '../chat/list-modules.ts';
+import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
+import type { ListPaneProps } from '../list/list-pane-props.ts';
 import { openPage, usePageRoute } from '../navigation/route.ts';
 import { getAvailability, useHasFeature } from '@parley/sdk/internal';
 import { TWO_REGIONS_PX, useMinWidth } from '../layout/use-min-width.ts';

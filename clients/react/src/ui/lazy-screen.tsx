@@ -1,43 +1,12 @@
 /**
- * Rarely used screens. They are split out of the chat bundle and loaded shortly afterward, so that the chat appears
- * sooner and the screens are still ready when needed.
+ * Splits rarely used screens out of the chat bundle and loads them shortly afterward, so that the chat appears sooner
+ * and the screens are still ready when needed.
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { Sheet } from '../ui/sheet.tsx';
+import { Sheet } from './sheet.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
-
-export const ChannelSuggestions = lazyScreen(
-  async () => (await import('../channels/channel-suggestions.tsx')).ChannelSuggestions,
-);
-export const DeleteSheet = lazyScreen(
-  async () => (await import('../timeline/delete-sheet.tsx')).DeleteSheet,
-);
-export const EmojiPanel = lazyScreen(
-  async () => (await import('../emoji/emoji-panel.tsx')).EmojiPanel,
-);
-export const EmojiSheet = lazyScreen(
-  async () => (await import('../emoji/emoji-sheet.tsx')).EmojiSheet,
-);
-export const ReactionSheet = lazyScreen(
-  async () => (await import('../timeline/reaction-sheet.tsx')).ReactionSheet,
-);
-export const UserGroupSheet = lazyScreen(
-  async () => (await import('../markup/user-group-sheet.tsx')).UserGroupSheet,
-);
-export const ReceiptSheet = lazyScreen(
-  async () => (await import('../timeline/receipts.tsx')).ReceiptSheet,
-);
-export const RemindSheet = lazyScreen(
-  async () => (await import('../schedule/schedule-sheets.tsx')).RemindSheet,
-);
-export const ReportSheet = lazyScreen(
-  async () => (await import('../info/report-sheet.tsx')).ReportSheet,
-);
-export const ThreadPanel = lazyScreen(
-  async () => (await import('./thread-panel.tsx')).ThreadPanel,
-);
 
 /** This delay leaves time for the first paint and the network requests that go with it. */
 const LOAD_AFTER_MS = 1_000;
