@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/react/src/text/limit-text clients/sdk/src/internal/use-restrictions
+// @covers clients/react/src/text/limit-text clients/sdk/src/internal/permissions/use-restrictions
 /** Tests how the web client explains the spam limits and hides restricted controls. */
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/admin/user-groups clients/sdk/src/internal/user-groups clients/react/src/markup/user-group-
+// @covers clients/web/src/admin/user-groups clients/sdk/src/internal/people/user-groups clients/react/src/markup/user-group-
 /** Tests user groups in the web client, from the admin console to a highlighted mention. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

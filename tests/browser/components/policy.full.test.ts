@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/sdk/src/internal/use-feature clients/react/src/composer clients/sdk/src/app-login/permissions api/policy api/roles
+// @covers clients/sdk/src/internal/permissions/use-feature clients/react/src/composer clients/sdk/src/app-login/permissions api/policy api/roles
 /** Checks that the components hide what an application's policy forbids. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';

@@ -1,0 +1,38 @@
+/** Converts typed markup to the text of a message. The outbox resolves the names that this device cannot. */
+import type { Client } from '../../client-interface.ts';
+import type { Conversation } from '../../conversation-interface.ts';
+import type { Text } from '../../protocol/contract.ts';
+import { getKnownChannels, linkChannels } from './channel-links.ts';
+import { type EmojiResolver, parseMarkup } from '../../markup.ts';
+import { getKnownMembers } from '../people/known-members.ts';
+import { createMentionResolver } from './mention-resolver.ts';
+import { createUserGroupResolver, getUserGroups } from '../people/user-groups.ts';
+
+export function parseDraft(
+  markup: string,
+  client: Client,
+  conversation: Conversation,
+  { previous, findEmoji }: { previous?: Text | undefined; findEmoji?: EmojiResolver } = {},
+): Text {
+  const { kind, encrypted, memberCount } = conversation.info.get();
+  const isGroup = kind === 'group';
+  const lookup = isGroup && !encrypted ? { type: 'member_lookup', length: 1 } : undefined;
+  const findGroup = createUserGroupResolver(isGroup ? getUserGroups(client) : [], previous);
+  const findUser = createMentionResolver(client, conversation);
+  const { body, entities } = linkChannels(
+    parseMarkup(
+      markup,
+      (name) => (name === '' ? lookup : (findGroup(name) ?? findUser(name))),
+      findEmoji,
+    ),
+    getKnownChannels(client),
+    previous,
+  );
+  const guesses = entities.filter(({ type }) => type === 'mention');
+  // An unknown member can have the same name, or a longer one.
+  const checks =
+    lookup && guesses.length > 0 && getKnownMembers(client, conversation).length !== memberCount
+      ? guesses.map(({ offset = 0 }) => ({ ...lookup, offset }))
+      : [];
+  return entities.length === 0 ? { body } : { body, entities: [...entities, ...checks] };
+}

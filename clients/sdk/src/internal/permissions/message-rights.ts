@@ -1,0 +1,44 @@
+/** Decides what the user can do with a message. */
+import type { Conversation } from '../../conversation-interface.ts';
+import type { MessageRow } from '../../message-interface.ts';
+import type { HasFeature } from './use-feature.ts';
+
+/** Errors caused by the text itself. The message might be accepted if the text is changed. */
+const TEXT_REFUSED: ReadonlySet<string> = new Set([
+  'BAD_TEXT',
+  'PAYLOAD_TOO_LARGE',
+  'MESSAGE_REFUSED',
+]);
+
+/** Whether the message can be edited. It must either exist on the server or have been rejected because of its text. */
+export function isEditable(row: MessageRow): boolean {
+  if (!row.mine || row.deleted || row.content?.text === undefined || row.content.poll) return false;
+  if (row.content.custom?.schema === 'parley.call/1') return false;
+  const state = (row.pending ?? row.change)?.state.get();
+  const reason = state?.is === 'FAILED' ? state.reason : '';
+  return row.pending === undefined ? reason !== 'EDIT_WINDOW_PASSED' : TEXT_REFUSED.has(reason);
+}
+
+/** `me` hides the message for this user only. */
+export function getDeleteScopes(
+  row: MessageRow,
+  { conversation, offers }: { conversation: Conversation; offers: HasFeature },
+): readonly ('me' | 'all')[] {
+  if (row.sequence === undefined) return [];
+  return [
+    ...(offers('hide') ? (['me'] as const) : []),
+    ...(offers('delete', conversation.info.get()) && canDelete(row, conversation)
+      ? (['all'] as const)
+      : []),
+  ];
+}
+
+/** Users can delete their own messages. Group owners and admins can delete anyone's. */
+function canDelete(row: MessageRow, conversation: Conversation): boolean {
+  return row.mine || (conversation.info.get().kind === 'group' && isAdmin(conversation));
+}
+
+function isAdmin({ info }: Conversation): boolean {
+  const { role } = info.get();
+  return role === 'owner' || role === 'admin';
+}

@@ -1,9 +1,0 @@
-import { matchesName } from '../../../../core/portable/search/name-search.ts';
-import { foldName } from '../markup.ts';
-
-/** Whether to suggest a name for the text after `@` or `#`. Final punctuation may end the sentence, so it must match exactly. */
-export function completesName(typed: string, ...names: readonly string[]): boolean {
-  return /\p{P}$/u.test(typed)
-    ? names.some((name) => foldName(name).startsWith(foldName(typed)))
-    : matchesName(typed, ...names);
-}
