@@ -50,7 +50,7 @@ class LiveClient implements Client {
     this.people = engine.people;
     this.unread = engine.unread;
     this.features = engine.account.features;
-    this.encrypted = engine.sealed;
+    this.encrypted = engine.encrypted;
     this.me = {
       get: () => engine.account.user.get(),
       subscribe: (fn) => engine.account.user.subscribe(fn),

@@ -36,7 +36,8 @@ import { Lifecycle } from './tabs/lifecycle.ts';
 import type { FirstScreen, LoadedCache } from './storage/load.ts';
 import { type LiveListWindow, createListSource } from './views/list-window.ts';
 import { LostMessages } from './outbox/lost-messages.ts';
-import type { ReadRange } from './encrypted/encryption-interface.ts';
+import type { Encrypted } from './encrypted-interface.ts';
+import type { EncryptedConversations, EncryptionAccess, ReadRange } from './encrypted/encryption-interface.ts';
 import { Markers } from './local/markers.ts';
 import type { MessageBatch } from './sync/message-batch.ts';
 import { MySettings } from './local/my-settings.ts';
@@ -53,7 +54,7 @@ import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
 import { createTransmitter } from './outbox/transmit.ts';
 import { resolveTransports } from './connection/transports.ts';
-import type { TabGroup } from './tabs/tabs-port.ts';
+import type { LeaderProxy, TabGroup } from './tabs/tabs-port.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
 
 /** A connection can look ready long after the network is gone, which must not delay a sign-out. */
@@ -69,6 +70,8 @@ export interface EngineInternals {
   readonly settings: MySettings;
   readonly directs: LocalDirects;
   readonly markers: Markers;
+  /** This tab's own encryption layer, which has no keys while the tab follows. */
+  readonly sealed: EncryptedConversations | undefined;
   getSync(): Sync;
   /** Adds the logs that are not known yet, and applies the unconfirmed read markers and settings to all of them. */
   loadLogs(logs: readonly ConversationLog[]): void;
@@ -86,13 +89,14 @@ export class Engine implements ViewContext {
   readonly history: History;
   readonly markedUnread: MarkedUnread = new MarkedUnread();
   readonly unread: Derived<UnreadCounts>;
-  readonly sealed: ViewContext['sealed'];
+  readonly encrypted: Encrypted | undefined;
   readonly tabs: TabGroup | undefined;
   outbox: Outbox;
   readonly #options: ClientOptions;
   readonly media: ClientOptions['media'];
   readonly #store: ResilientStore;
   readonly #own: LocalState;
+  readonly #sealed: EncryptedConversations | undefined;
   readonly account: Account;
   readonly #markers: Markers;
   readonly focus: Focus;
@@ -120,8 +124,9 @@ export class Engine implements ViewContext {
     this.#store = new ResilientStore(options.store ?? memoryStore(), {
       onLost: () => this.#onStorageLost(),
       onFenced: () => this.#lifecycle.becomePassive(),
+      isCacheReadOnly: () => this.tabs?.isFollowing,
     });
-    this.#own = new LocalState(this.#store);
+    this.#own = new LocalState(this.#store, () => this.tabs?.session?.sharing);
     this.account = new Account(this.#own, options);
     this.connection = this.#createConnection();
     this.people = new UserStore({
@@ -162,23 +167,25 @@ export class Engine implements ViewContext {
     this.#lostMessages = new LostMessages(this, this.#own, this.#markers, this.#views);
     this.unread = this.#views.unread;
     this.markedUnread.marks.subscribe(() => this.#views.refreshAll());
-    this.sealed = options.e2ee?.conversations(options.e2ee, {
+    this.#sealed = options.e2ee?.conversations(options.e2ee, {
       client: this,
       store: this.#store,
       sync: () => this.#sync,
+      getKeysDelegate: () => this.#proxy?.keys,
       refreshViews: () => this.#views.refreshAll(),
       arrived: (arrived) => {
         this.tabs?.leader?.onArrived(arrived);
         announce(this, this.#events, arrived);
       },
     });
+    this.encrypted = this.#sealed && this.#createEncrypted(this.#sealed);
     this.#cache = new FirstScreenCache(this.#store, this);
     this.outbox = this.#createOutbox(undefined);
     this.#sync = this.#createSync();
     this.history = new History(this.#store, {
       client: this,
       sync: () => this.#sync,
-      entry: (key) => this.outbox.machine.entry(key),
+      entry: (key) => this.outbox.entries.entry(key),
       onRow: (row) => {
         if (row.senderUserId === this.me()) this.outbox.appeared(row);
       },
@@ -193,6 +200,27 @@ export class Engine implements ViewContext {
     );
   }
 
+  get sealed(): EncryptionAccess | undefined {
+    return this.#proxy?.encryption ?? this.#sealed;
+  }
+
+  /** Defined while this tab follows another. */
+  get #proxy(): LeaderProxy | undefined {
+    return this.tabs?.session?.follower;
+  }
+
+  /** Applications keep the result while the tab changes its role. */
+  #createEncrypted(own: EncryptedConversations): Encrypted {
+    return {
+      inUse: own.inUse,
+      createGroup: (group) => own.createGroup(group),
+      withoutKeys: (users) => own.withoutKeys(users),
+      history: () => own.history(),
+      isEncrypted: (id) => (this.sealed ?? own).isEncrypted(id),
+      prepareSearch: () => this.sealed?.prepareSearch(),
+    };
+  }
+
   #createConnection(): Connection {
     return new Connection(
       {
@@ -201,6 +229,7 @@ export class Engine implements ViewContext {
         host: this.host,
         store: this.#store,
         credential: (...args) => this.account.credential(...args),
+        getDelegate: () => this.#proxy?.connection,
       },
       {
         resume: () => this.#sync.machine.resume(new Set(this.#views.open())),
@@ -212,6 +241,7 @@ export class Engine implements ViewContext {
             announceFrame(this.#events, frame);
           }
         },
+        onResult: (method, result) => this.tabs?.leader?.onResult(method, result),
         lost: () => this.#onDisconnect(),
         signedOut: (reason) => this.#onSessionEnd(reason),
         replaced: () => this.#lifecycle.becomePassive(),
@@ -229,6 +259,7 @@ export class Engine implements ViewContext {
       settings: this.#settings,
       directs: this.#directs,
       markers: this.#markers,
+      sealed: this.#sealed,
       getSync: () => this.#sync,
       loadLogs: (logs) => this.#loadLogs(logs),
       createOutbox: (former) => this.#createOutbox(former),
@@ -341,7 +372,7 @@ export class Engine implements ViewContext {
 
   /** The outbox keeps running, so that a message that is written before the next sign-in is stored. */
   async #wipeCache(): Promise<void> {
-    await this.sealed?.stop();
+    await this.#sealed?.stop();
     await this.#sync.stop();
     await this.#cache.flush();
     this.#sync = this.#createSync();
@@ -401,7 +432,7 @@ export class Engine implements ViewContext {
     // outbox ID.
     this.groups.adoptAll();
     this.#directs.adoptAll();
-    this.sealed?.start();
+    this.#sealed?.start();
     this.connection.patchState({ saved: this.#store.isSaved, readOnly: false, passive: false });
     this.#views.refreshAll();
   }
@@ -454,7 +485,7 @@ export class Engine implements ViewContext {
     this.groups.stop();
     this.#settings.stop();
     await this.outbox.stop();
-    await this.sealed?.stop();
+    await this.#sealed?.stop();
     await this.#sync.stop();
     // Stop marker reporting only after stopping the sync, because the sync passes its last batch to the marker
     // reporter.
@@ -569,12 +600,15 @@ export class Engine implements ViewContext {
   }
 
   callWhenReady<T>(method: string, request: unknown): Promise<T> {
-    const answer = (this.sealed ?? this.#plain).intercept<T>(method, request);
+    const answer =
+      this.#proxy?.callWhenReady<T>(method, request) ??
+      (this.#sealed ?? this.#plain).intercept<T>(method, request);
     return answer ?? this.connection.callWhenReady<T>(method, request);
   }
 
   syncNow(id: ConversationId): void {
-    if (this.getLog(id)?.owesSync === true) this.#sync.syncNow(id);
+    if (this.#proxy) this.#proxy.syncNow(id);
+    else if (this.getLog(id)?.owesSync === true) this.#sync.syncNow(id);
   }
 
   markRead(id: ConversationId, sequence: Sequence): void {
@@ -584,7 +618,8 @@ export class Engine implements ViewContext {
     const clamped = Math.min(sequence, log.head);
     if (clamped <= log.unread.readThrough) return;
     this.#own.setRead(id, clamped);
-    this.#markers.read(id, clamped);
+    // The leader reports a follower's marker when it receives the write.
+    if (!this.#proxy) this.#markers.read(id, clamped);
     log.read(clamped);
     this.#sync.push({ is: 'read', conversationId: id, sequence: clamped });
     this.#views.changed(id);
@@ -611,24 +646,28 @@ export class Engine implements ViewContext {
 
   setSettings(id: ConversationId, patch: SettingsPatch): void {
     if (!this.mayWrite()) return;
-    this.#settings.set(id, patch);
+    (this.#proxy?.settings ?? this.#settings).set(id, patch);
     this.#views.changed(id);
   }
 
   onTimelineOpen(timeline: OpenTimeline, id: ConversationId, keepOpen: boolean): void {
     this.#views.opened(timeline, id, keepOpen);
-    this.focus.set(this.#views.open());
+    this.updateFocus();
   }
 
   onTimelineClose(timeline: OpenTimeline): void {
     this.#views.closed(timeline);
-    this.focus.set(this.#views.open());
+    this.updateFocus();
+  }
+
+  updateFocus(): void {
+    this.focus.set([...this.#views.open(), ...(this.tabs?.leader?.listFocused() ?? [])]);
   }
 
   #onReady(ready: Ready): void {
     this.account.ready(ready);
     this.#sync.push({ is: 'ready', ready });
-    this.sealed?.online();
+    this.#sealed?.online();
     this.outbox.connected(ready.serverTimeMs);
     this.groups.onOnline();
     this.people.onOnline(ready.features);
@@ -662,6 +701,7 @@ export class Engine implements ViewContext {
         listed: () => this.#onLive(),
         onOverflow: () => this.connection.reconnect(),
         isShown: (page) => this.#views.isShown(page),
+        getDelegate: () => this.#proxy?.sync,
       },
       cacheBytesMax: this.#options.cacheBytesMax ?? CACHE_BYTES_MAX,
     });
@@ -703,11 +743,11 @@ export class Engine implements ViewContext {
   }
 
   #createOutbox(former: Pick<Outbox, 'refs'> | undefined): Outbox {
-    return new Outbox({
+    const outbox: Outbox = new Outbox({
       former,
       store: this.#store,
       host: this.host,
-      content: this.sealed ?? this.#plain,
+      content: this.#sealed ?? this.#plain,
       files: this.#options.media?.connect(this),
       hooks: {
         server: this.connection,
@@ -720,7 +760,10 @@ export class Engine implements ViewContext {
             ...(message === undefined ? {} : { message }),
             done,
           }),
-        cached: (id) => this.#views.onSendCached(id),
+        cached: (id) => {
+          this.tabs?.leader?.onOutboxChange();
+          this.#views.onSendCached(id);
+        },
         failed: ({ conversationId, key }, { reason, metadata }) =>
           this.#events.emit('failed', {
             conversationId,
@@ -728,10 +771,16 @@ export class Engine implements ViewContext {
             reason,
             ...(metadata && { metadata }),
           }),
-        changed: (id, settled) => this.#views.onOutboxChange(id, settled),
+        changed: (id, settled) => {
+          this.tabs?.leader?.onOutboxChange(settled);
+          this.#views.onOutboxChange(id, settled);
+        },
         compare: (id, keys) => this.history.reconcile(id, keys),
+        // During a promotion, the follower fills a second outbox, which stores its own entries.
+        getDelegate: () => (outbox === this.outbox ? this.#proxy?.outbox : undefined),
       },
     });
+    return outbox;
   }
 
   watch(conversation: object, by: 1 | -1): void {

@@ -2,7 +2,7 @@
  * Starts a client before the encryption code has loaded. Until then, the client only handles unencrypted conversations,
  * and `Standby` runs the downgrade checks. Everything else loads the code and waits.
  */
-import type { EncryptionState, EndToEnd } from './e2ee/e2ee-interface.ts';
+import type { EncryptionState, EndToEnd, KeysContext, KeysDelegate } from './e2ee/e2ee-interface.ts';
 import type { Standby } from './e2ee/standby.ts';
 import { getContent, iterateCounted, iterateItems } from './encrypted/batch-items.ts';
 import type {
@@ -38,18 +38,22 @@ const CIPHER = ['encrypt', 'decrypt'] as const;
  */
 export function lazyEndToEnd(fetchCode: () => Promise<EndToEnd>): LazyEndToEnd {
   const loader = new Loader(fetchCode);
+  // The application can call a method before it creates the client.
+  let context: KeysContext | undefined;
+  const getKeys = async (): Promise<KeysDelegate> =>
+    context?.getKeysDelegate?.() ?? (await loader.load()).keys;
   return {
-    ...forward([...KEY_METHODS, 'link'], async () => (await loader.load()).keys),
+    ...forward([...KEY_METHODS, 'link'], getKeys),
     state: loader.state,
     load: () => loader.load(),
     loadIfNeeded: async () => (await loader.openStandby())?.checkKeys(),
     waitingDevices: async (code) =>
       code === undefined && (await loader.standby?.hasNoLinkRequest())
         ? []
-        : (await loader.load()).keys.waitingDevices(code),
+        : (await getKeys()).waitingDevices(code),
     newLinkCode: () => loader.require().keys.newLinkCode(),
     connect: (client) => loader.require().keys.connect(client),
-    conversations: (_port, context) => createConversations(loader, (loader.context = context)),
+    conversations: (_port, given) => createConversations(loader, (loader.context = context = given)),
   };
 }
 

@@ -43,7 +43,12 @@ export interface ConnectionListener {
   lost(): void;
   signedOut(reason: Reason): void;
   replaced(): void;
+  /** Called after a call over this connection has succeeded. */
+  onResult?(method: string, result: unknown): void;
 }
+
+/** Carries the traffic of a client that has no connection of its own. */
+export type ConnectionDelegate = Pick<Connection, 'isReady' | 'call' | 'probe' | 'notify'>;
 
 export interface ConnectionOptions {
   readonly url: string;
@@ -53,6 +58,7 @@ export interface ConnectionOptions {
   /** Used to remember which transport worked. */
   readonly store: ResilientStore;
   credential(why: CredentialWhy, url?: string, refresh?: LiveRefresh): Promise<Credential>;
+  getDelegate?(): ConnectionDelegate | undefined;
 }
 
 type Reply = (answer: { readonly frame: ServerFrame } | { readonly error: ClientError }) => void;
@@ -123,7 +129,11 @@ export class Connection {
   }
 
   get isReady(): boolean {
-    return this.#machine.isReady;
+    return (this.#delegate ?? this.#machine).isReady;
+  }
+
+  get #delegate(): ConnectionDelegate | undefined {
+    return this.#options.getDelegate?.();
   }
 
   /** Loads the saved record of which transports have worked before. Call this before starting the connection. */
@@ -149,6 +159,7 @@ export class Connection {
 
   /** Pings the server now, and reconnects if it does not respond. */
   probe(): void {
+    if (this.#delegate) return this.#delegate.probe();
     this.#step({ is: 'signal', signal: 'wake' });
   }
 
@@ -206,6 +217,7 @@ export class Connection {
 
   /** Sends a frame that does not expect a reply (receipts, typing, focus). Returns false if there is no connection. */
   notify(frame: ClientFrame): boolean {
+    if (this.#delegate) return this.#delegate.notify(frame);
     if (!this.isReady) return false;
     this.#socket?.send([frame]);
     return true;
@@ -231,6 +243,7 @@ export class Connection {
 
   /** Calls a server method. Rejects with ClientError. */
   call<T>(method: string, request: unknown): Promise<T> {
+    if (this.#delegate) return this.#delegate.call(method, request);
     return new Promise((resolve, reject) => {
       if (!this.isReady) return reject(offlineError());
       if (this.#calls >= CALLS_MAX) return reject(new ClientError('OVERLOADED', 'too many calls'));
@@ -243,7 +256,11 @@ export class Connection {
         this.#calls -= 1;
         if ('error' in answer) reject(answer.error);
         else if (answer.frame.error !== undefined) reject(toClientError(answer.frame.error));
-        else resolve((answer.frame.result ?? {}) as T);
+        else {
+          const result = answer.frame.result ?? {};
+          resolve(result as T);
+          this.#listener.onResult?.(method, result);
+        }
       });
       this.#socket?.send([frame]);
     });

@@ -137,7 +137,14 @@ export interface E2eePort {
    * Creates the client's logic for encrypted conversations. It is supplied here so that applications without encryption
    * do not load it. The context and the result are internal to the SDK, so a wrapper must pass them through unchanged.
    */
-  conversations(port: E2eePort, context: EncryptionContext): EncryptedConversations;
+  conversations(port: E2eePort, context: KeysContext): EncryptedConversations;
+}
+
+/** Performs the operations that need stored keys, for a client that does not own them. */
+export type KeysDelegate = Omit<EndToEnd, keyof E2eePort | 'state' | 'newLinkCode'>;
+
+export interface KeysContext extends EncryptionContext {
+  getKeysDelegate?(): KeysDelegate | undefined;
 }
 
 /** A row with end-to-end encrypted content. */

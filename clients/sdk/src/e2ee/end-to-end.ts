@@ -5,7 +5,6 @@ import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contrac
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { createEncryptedConversations } from '../encrypted/encrypted-conversations.ts';
-import type { EncryptionContext } from '../encrypted/encryption-interface.ts';
 import { Cell, type Store } from '../store.ts';
 import { AccountKeys, lockedError } from './account-keys.ts';
 import { createLinkCode } from './codes.ts';
@@ -16,6 +15,8 @@ import type {
   E2eeClient,
   EncryptionState,
   EndToEnd,
+  KeysContext,
+  KeysDelegate,
   Readers,
   SafetyNumber,
   SealedRow,
@@ -90,7 +91,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     onShareError: () => this.#scheduleCheck(RETRY_MS),
   });
   #client: E2eeClient | undefined;
-  #context: EncryptionContext | undefined;
+  #context: KeysContext | undefined;
   #opening: Promise<CryptoContext | undefined> | undefined;
   #opened: CryptoContext | undefined;
   /** True if this device has been approved since it last tried to decrypt its rows. */
@@ -202,6 +203,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async unlockIfUnused(): Promise<void> {
+    if (this.#delegate) return this.#delegate.unlockIfUnused();
     if (!this.#replacesUnusedKeys || !this.#getClient().isReady()) return;
     const { account } = await this.#requireOpen();
     await account.check();
@@ -209,6 +211,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async enable(id: ConversationId): Promise<void> {
+    if (this.#delegate) return this.#delegate.enable(id);
     await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     const keys = this.#getKeys(id, opened);
@@ -217,6 +220,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async waitingDevices(code?: string): Promise<readonly string[]> {
+    if (this.#delegate) return this.#delegate.waitingDevices(code);
     const { account, groups } = await this.#requireOpen();
     // The device that is about to be linked must not replace the keys when it signs in.
     if (code !== undefined) await account.beginUse();
@@ -224,14 +228,17 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async safetyNumber(user: UserId, id?: ConversationId): Promise<SafetyNumber | undefined> {
+    if (this.#delegate) return this.#delegate.safetyNumber(user, id);
     return getSafetyNumber(user, await this.#safetySources(user, id));
   }
 
   async setVerified(user: UserId, isVerified: boolean, id?: ConversationId): Promise<void> {
+    if (this.#delegate) return this.#delegate.setVerified(user, isVerified, id);
     await markVerified(user, isVerified, await this.#safetySources(user, id));
   }
 
   async newRecoveryCode(): Promise<string> {
+    if (this.#delegate) return this.#delegate.newRecoveryCode();
     const { account } = await this.#requireOpen();
     return account.newRecoveryCode().catch((error: unknown) => {
       // The server may have stored the new key. The check retires it and reports the problem.
@@ -241,11 +248,13 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async recover(code: string): Promise<void> {
+    if (this.#delegate) return this.#delegate.recover(code);
     await (await this.#requireOpen()).account.recover(code);
     this.#unlock();
   }
 
   async link(scanned?: string): ReturnType<EndToEnd['link']> {
+    if (this.#delegate) return this.#delegate.link(scanned);
     const { account } = await this.#requireOpen();
     const code = await account.show(scanned);
     const linked = this.#waitForApproval(account);
@@ -255,10 +264,12 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async approve(code: string): Promise<void> {
+    if (this.#delegate) return this.#delegate.approve(code);
     await (await this.#requireOpen()).account.approve(code);
   }
 
   async beginAnew(): Promise<void> {
+    if (this.#delegate) return this.#delegate.beginAnew();
     const opened = await this.#requireOpen();
     await opened.renewals.scheduleAll();
     await opened.account.beginAnew();
@@ -267,6 +278,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async changeKeys(removed: readonly DeviceId[] = []): Promise<void> {
+    if (this.#delegate) return this.#delegate.changeKeys(removed);
     await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await opened.account.revoke(removed);
@@ -274,14 +286,20 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async keyHolders(): Promise<readonly DeviceId[]> {
+    if (this.#delegate) return this.#delegate.keyHolders();
     return listKeyHolders(this.#getClient(), (await this.#requireOpen()).account);
   }
 
   async removeOtherDevices(): Promise<void> {
+    if (this.#delegate) return this.#delegate.removeOtherDevices();
     await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await removeOtherKeyHolders(this.#getClient(), opened.account);
     await rotateKeys(opened, 'alone');
+  }
+
+  get #delegate(): KeysDelegate | undefined {
+    return this.#context?.getKeysDelegate?.();
   }
 
   get #replacesUnusedKeys(): boolean {

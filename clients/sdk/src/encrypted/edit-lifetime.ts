@@ -26,7 +26,7 @@ export async function withTargetExpiry(
   // These timestamps are never ahead of the server's clock, so the edit cannot expire before the original message does.
   const nowMs = Math.max(
     timeMs,
-    client.outbox.machine.entry(edit.key)?.queuedServerMs ?? 0,
+    client.outbox.entries.entry(edit.key)?.queuedServerMs ?? 0,
     client.getLog(edit.id)?.resource.lastMessage?.timeMs ?? 0,
   );
   const expireAfterMs = Math.max(EXPIRY_MS_MIN, Math.ceil(timeMs + lifetimeMs - nowMs));

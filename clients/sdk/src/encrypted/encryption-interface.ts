@@ -83,6 +83,21 @@ export interface EncryptedConversations extends ContentPort, Encrypted {
   stop(): Promise<void>;
 }
 
+/** The part of the encryption layer that also works in a follower, whose leader has the keys. */
+export type EncryptionAccess = Pick<
+  EncryptedConversations,
+  | 'inUse'
+  | 'drafts'
+  | 'signals'
+  | 'open'
+  | 'info'
+  | 'isEncrypted'
+  | 'checkRead'
+  | 'withReaders'
+  | 'watchReaders'
+  | 'prepareSearch'
+>;
+
 /** The parts of the enclosing client that the encryption layer uses. */
 export interface EncryptionContext {
   readonly client: {
@@ -106,7 +121,7 @@ export interface EncryptionContext {
         range: { from: Sequence; through: Sequence; limit: number; isNewest: boolean },
       ): Promise<readonly Message[]>;
     };
-    readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'machine'>;
+    readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'entries' | 'machine'>;
     readonly people: { known(id: UserId): User | undefined };
     me(): UserId;
     isReady(): boolean;

@@ -26,7 +26,7 @@ export function checkUncachedConversations(
     client.call('Conversations.Get', { conversationId }).catch((error: unknown) => {
       const isDeleted = error instanceof ClientError && error.metadata['deleted'] === 'true';
       if (!isDeleted || logs.has(conversationId)) return;
-      const entries = outbox.machine.getEntries(conversationId);
+      const entries = outbox.entries.getEntries(conversationId);
       const head = Math.max(0, ...entries.map(({ above }) => above?.sequence ?? 0));
       const epoch = entries[0]?.above?.epoch ?? 0;
       sync.machine.adopt(ConversationLog.of({ conversationId, epoch, head }));
@@ -46,6 +46,6 @@ export function dropUnsentData(
     own.write([{ table: 'drafts', key: [key] }]);
   }
   // A later message may be meant for a new conversation with the same ID.
-  for (const { key, above } of outbox.machine.getEntries(log.id))
+  for (const { key, above } of outbox.entries.getEntries(log.id))
     if ((above?.sequence ?? 0) < log.head) outbox.getRef(key)?.cancel();
 }

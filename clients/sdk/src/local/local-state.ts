@@ -21,6 +21,14 @@ export interface LocalDirect {
   readonly openTimeMs: number;
 }
 
+/** Passes this tab's changes on to the other tabs. */
+export interface LocalStateSharing {
+  /** The fence to write with, if this tab does not own the data. */
+  readonly fence: number | undefined;
+  onWrite(puts: readonly StorePut<OwnTable>[]): void;
+  onDraft(id: ConversationId, draft: Draft): void;
+}
+
 export class LocalState {
   identity: Identity | undefined;
   readonly drafts: Map<ConversationId, Draft> = new Map();
@@ -31,10 +39,12 @@ export class LocalState {
   readonly reads: Map<ConversationId, Sequence> = new Map();
   readonly patches: Map<ConversationId, SettingsPatch> = new Map();
   readonly #store: ResilientStore;
+  readonly #getSharing: (() => LocalStateSharing | undefined) | undefined;
   readonly #writes = new Set<Promise<void>>();
 
-  constructor(store: ResilientStore) {
+  constructor(store: ResilientStore, getSharing?: () => LocalStateSharing | undefined) {
     this.#store = store;
+    this.#getSharing = getSharing;
   }
 
   async loadIdentity(): Promise<void> {
@@ -135,6 +145,7 @@ export class LocalState {
   }
 
   setDraft(id: ConversationId, draft: Draft): void {
+    this.#getSharing?.()?.onDraft(id, draft);
     if (draft.text === '' && draft.replyTo === undefined && draft.editOf === undefined)
       this.drafts.delete(id);
     else this.drafts.set(id, draft);
@@ -146,12 +157,14 @@ export class LocalState {
   }
 
   write(puts: readonly StorePut<OwnTable>[]): void {
+    const sharing = this.#getSharing?.();
     const write: Promise<void> = this.#store
-      .writeOwn(puts)
+      .writeOwn(puts, sharing?.fence)
       // FENCED means that another tab now owns the data, so its writes take precedence.
       .catch(() => undefined)
       .finally(() => this.#writes.delete(write));
     this.#writes.add(write);
+    sharing?.onWrite(puts);
   }
 
   /** Resolves once all writes have either been persisted or failed. */

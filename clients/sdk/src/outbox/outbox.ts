@@ -82,7 +82,13 @@ export interface OutboxHooks {
    * does not have permission to read some of the rows.
    */
   compare(conversationId: ConversationId, keys: readonly Key[]): Promise<boolean>;
+  getDelegate?(): OutboxDelegate | undefined;
 }
+
+export type OutboxEntries = Pick<OutboxMachine, 'entry' | 'getEntries'>;
+
+/** Holds the sends of a client that does not own the stored outbox. */
+export type OutboxDelegate = OutboxEntries & Pick<Outbox, 'add' | 'rewrite'>;
 
 export class Outbox {
   readonly machine: OutboxMachine = new OutboxMachine();
@@ -123,6 +129,15 @@ export class Outbox {
     this.#content = o.content;
     this.#files = o.files;
     this.#clock = new ServerClock(o.host);
+  }
+
+  /** The pending sends. Unlike `machine`, this includes those that a delegate holds. */
+  get entries(): OutboxEntries {
+    return this.#delegate ?? this.machine;
+  }
+
+  get #delegate(): OutboxDelegate | undefined {
+    return this.#hooks.getDelegate?.();
   }
 
   /** Loads the stored outbox, and generates an outbox ID if the database does not have one yet. */
@@ -185,6 +200,7 @@ export class Outbox {
     alongside: () => readonly StorePut<OwnTable>[],
     files: readonly OutgoingFile[] = [],
   ): MessageRef {
+    if (this.#delegate) return this.#delegate.add(entry, alongside, files);
     // If we allowed this, the new entry's ordinal could collide with a stored entry and overwrite it.
     if (this.#isStopped) throw new ClientError('TOKEN_INVALID', 'start the client first');
     if (this.machine.size >= ENTRIES_MAX)
@@ -255,6 +271,7 @@ export class Outbox {
     content: Content,
     alongside: () => readonly StorePut<OwnTable>[],
   ): MessageRef | undefined {
+    if (this.#delegate) return this.#delegate.rewrite(key, content, alongside);
     const ref = this.refs.get(key);
     if (this.#isStopped || ref === undefined || !this.machine.isRewritable(key)) return undefined;
     const replacement = { content, alongside: alongside() };
@@ -272,7 +289,7 @@ export class Outbox {
    * afterwards.
    */
   getBody(key: Key): Body | undefined {
-    const entry = this.machine.entry(key);
+    const entry = this.entries.entry(key);
     if (entry === undefined) return this.#recent.get(key);
     return getDependencies(entry).length === 0 ? toBody(entry.action) : undefined;
   }
@@ -298,7 +315,7 @@ export class Outbox {
 
   /** Holds back messages to a group that was created offline until the group exists on the server. */
   setPaused(conversationId: ConversationId, isHeld: boolean): void {
-    this.#step({ is: 'held', conversationId, isHeld });
+    if (!this.#delegate) this.#step({ is: 'held', conversationId, isHeld });
   }
 
   /** Called after reading a row that may match one of these sends. */
@@ -309,7 +326,7 @@ export class Outbox {
     readonly outboxId?: string;
     readonly clientSeq?: number;
   }): void {
-    if (row.clientMessageId === undefined || this.machine.entry(row.clientMessageId) === undefined)
+    if (row.clientMessageId === undefined || this.entries.entry(row.clientMessageId) === undefined)
       return;
     this.#step({
       is: 'appeared',

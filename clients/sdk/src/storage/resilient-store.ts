@@ -20,6 +20,8 @@ export interface ResilientStoreEvents {
   onLost(): void;
   /** Called when another owner has claimed the data. */
   onFenced(): void;
+  /** True while another tab keeps the cache current, so that this tab skips its writes. */
+  isCacheReadOnly?(): boolean | undefined;
 }
 
 export class ResilientStore {
@@ -67,7 +69,7 @@ export class ResilientStore {
 
   /** Only the owner tab writes to the cache. Writes from other tabs fail with FENCED, as they do for `own`. */
   async writeCache(puts: readonly StorePut<CacheTable>[]): Promise<void> {
-    if (puts.length === 0) return;
+    if (puts.length === 0 || this.#events.isCacheReadOnly?.()) return;
     await this.#attempt(async (port) => port.writeCache(puts, this.#fence));
   }
 

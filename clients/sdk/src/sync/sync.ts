@@ -65,7 +65,11 @@ export interface SyncHooks {
   onOverflow(): void;
   /** Whether any part of this page is visible in a window. Visible pages are not evicted. */
   isShown(page: PageSpan): boolean;
+  getDelegate?(): SyncDelegate | undefined;
 }
+
+/** Applies the events of a client that does not own the cache. */
+export type SyncDelegate = Pick<Sync, 'push' | 'waitForQueue'>;
 
 export class Sync {
   readonly machine: SyncMachine;
@@ -115,6 +119,8 @@ export class Sync {
   }
 
   push(event: SyncEvent): void {
+    const delegate = this.#hooks.getDelegate?.();
+    if (delegate) return delegate.push(event);
     if (this.#isStopped) {
       if (event.is === 'page') event.done(false);
       return;
@@ -130,7 +136,7 @@ export class Sync {
 
   /** Resolves once the pushed events have been applied. */
   async waitForQueue(): Promise<void> {
-    await this.#running;
+    await (this.#hooks.getDelegate?.()?.waitForQueue() ?? this.#running);
   }
 
   /** Returns the messages that have not been written to the cache yet, and that a cache read would therefore miss. */

@@ -1,28 +1,28 @@
 /**
- * Lists the methods of each component that a follower leaves unchanged. A follower must replace every other method, so
- * a new method does not compile until you forward it or list it here.
+ * Checks at compile time that each method of the engine's components is either delegated in a follower or listed here as
+ * safe to run in one. A new method does not compile until you do one or the other.
  */
 import type { Connection } from '../connection/connection.ts';
-import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
-import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
+import type { EncryptedConversations, EncryptionAccess } from '../encrypted/encryption-interface.ts';
 import type { Engine } from '../engine.ts';
 import type { Markers } from '../local/markers.ts';
 import type { MySettings } from '../local/my-settings.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { Sync } from '../sync/sync.ts';
+import type { LeaderProxy } from './tabs-port.ts';
 
 type MethodName<T> = keyof T &
   {
     [K in keyof T]-?: NonNullable<T[K]> extends (...args: never[]) => unknown ? K : never;
   }[keyof T];
 
-type ReplaceAllBut<T, Unchanged extends MethodName<T>> = Partial<Omit<T, Unchanged>> &
-  Required<Pick<T, Exclude<MethodName<T>, Unchanged>>>;
+/** The methods of `T` that are neither delegated nor local. */
+type Unlisted<T, Delegate, Local extends MethodName<T>> = Exclude<MethodName<T>, keyof Delegate | Local>;
 
-/** These use local state, or components whose methods are replaced. */
-export type FollowerEngine = ReplaceAllBut<
-  Engine,
+/** These use local state, or components that have delegates. */
+type FollowerEngine = Unlisted<
+  Engine, LeaderProxy,
   | 'start'
   | 'stop'
   | 'takeOver'
@@ -50,13 +50,14 @@ export type FollowerEngine = ReplaceAllBut<
   | 'setSettings'
   | 'onTimelineOpen'
   | 'onTimelineClose'
+  | 'updateFocus'
   | 'watch'
   | 'createDraft'
 >;
 
 /** A follower never starts its connection. `callWhenReady` and `untilReady` use the mirrored state. */
-export type FollowerConnection = ReplaceAllBut<
-  Connection,
+type FollowerConnection = Unlisted<
+  Connection, LeaderProxy['connection'],
   | 'restore'
   | 'start'
   | 'stop'
@@ -70,34 +71,35 @@ export type FollowerConnection = ReplaceAllBut<
   | 'request'
 >;
 
-/** Only the leader has the connection and sync events that trigger these. */
-export type FollowerMarkers = ReplaceAllBut<
-  Markers,
-  'onStored' | 'forget' | 'live' | 'lost' | 'stop'
+/** The engine calls these only in the leader. */
+type FollowerMarkers = Unlisted<
+  Markers, unknown,
+  'read' | 'onStored' | 'forget' | 'live' | 'lost' | 'stop'
 >;
 
 /** `apply` is local, and only the leader has connection events. */
-export type FollowerSettings = ReplaceAllBut<MySettings, 'apply' | 'onOnline' | 'stop' | 'lost'>;
+type FollowerSettings = Unlisted<MySettings, LeaderProxy['settings'], 'apply' | 'onOnline' | 'stop' | 'lost'>;
 
-/** All tabs share the databases. */
-export type FollowerStore = ReplaceAllBut<
-  ResilientStore,
-  'open' | 'close' | 'claim' | 'readOwn' | 'readCache' | 'writeOwn' | 'wipe'
+/** All tabs share the databases. `writeCache` does nothing in a follower. */
+type FollowerStore = Unlisted<
+  ResilientStore, unknown,
+  'open' | 'close' | 'claim' | 'readOwn' | 'readCache' | 'writeOwn' | 'writeCache' | 'wipe'
 >;
 
 /** A follower's own queue stays empty. */
-export type FollowerSync = ReplaceAllBut<
-  Sync,
+type FollowerSync = Unlisted<
+  Sync, LeaderProxy['sync'],
   'getUnwritten' | 'lost' | 'stop' | 'syncNow' | 'onStorageLost' | 'syncOne' | 'settled'
 >;
 
 /** A follower's outbox is never loaded or connected. Its getters read the mirror. */
-export type FollowerOutbox = ReplaceAllBut<
-  Outbox,
+type FollowerOutbox = Unlisted<
+  Outbox, LeaderProxy['outbox'],
   | 'load'
   | 'stop'
   | 'insert'
   | 'requeue'
+  | 'setPaused'
   | 'getRef'
   | 'getBody'
   | 'connected'
@@ -107,17 +109,14 @@ export type FollowerOutbox = ReplaceAllBut<
 >;
 
 /** Only the leader transmits sends. */
-export type FollowerOutboxMachine = ReplaceAllBut<
-  Outbox['machine'],
+type FollowerOutboxMachine = Unlisted<
+  Outbox['machine'], LeaderProxy['outbox'],
   'step' | 'numberUnsaved' | 'getState' | 'isRewritable' | 'conversations' | 'nextTickMs'
 >;
 
-/** These need no stored keys. */
-export type FollowerKeys = ReplaceAllBut<EndToEnd, 'connect' | 'conversations' | 'newLinkCode'>;
-
 /** These run only in the leader, or need no keys of their own. */
-export type FollowerEncryption = ReplaceAllBut<
-  EncryptedConversations,
+type FollowerEncryption = Unlisted<
+  EncryptedConversations, EncryptionAccess,
   | 'seal'
   | 'isPlain'
   | 'resolveMentions'
@@ -125,10 +124,12 @@ export type FollowerEncryption = ReplaceAllBut<
   | 'mustEncryptFiles'
   | 'start'
   | 'online'
-  | 'open'
   | 'stop'
   | 'intercept'
   | 'createGroup'
   | 'withoutKeys'
   | 'history'
 >;
+
+/** Must be empty. Otherwise, the compiler reports that `Follower` lacks these methods. */
+export type UnlistedMethods = FollowerEngine | FollowerConnection | FollowerMarkers | FollowerSettings | FollowerStore | FollowerSync | FollowerOutbox | FollowerOutboxMachine | FollowerEncryption;

@@ -4,29 +4,24 @@
  */
 import { announce, announceFrame, emitSyncEvents } from '../announce.ts';
 import type { ConnectionState } from '../client-interface.ts';
+import type { ConnectionDelegate } from '../connection/connection.ts';
 import type { UpdateRequest } from '../encrypted/group-info.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
-import type { ServerFrame } from '../protocol/contract.ts';
+import type { ConversationId, ServerFrame } from '../protocol/contract.ts';
 import { loadCache } from '../storage/load.ts';
 import { under } from '../storage/store-port.ts';
 import { MessageBatch } from '../sync/message-batch.ts';
+import type { SyncDelegate } from '../sync/sync.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { CACHED_MAX } from '../views/users.ts';
 import type { EngineInternals } from '../engine.ts';
-import type {
-  FollowerConnection,
-  FollowerEngine,
-  FollowerMarkers,
-  FollowerSettings,
-  FollowerStore,
-  FollowerSync,
-} from './follower-methods.ts';
+import type { UnlistedMethods } from './follower-methods.ts';
 import type { LeaderLink } from './leader-link.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
-import { Overrides } from './overrides.ts';
 import { RemoteEncryption } from './remote-encryption.ts';
 import { QueueReader, type QueueWriter, readQueuedKeys } from './send-queue.ts';
 import type { LeaderMessage, LeaderState, Snapshot, SyncUpdate } from './tab-messages.ts';
+import type { LeaderProxy } from './tabs-port.ts';
 
 export interface FollowerOptions {
   readonly link: LeaderLink;
@@ -37,12 +32,28 @@ export interface FollowerOptions {
   onOvertaken(): void;
 }
 
-export class Follower {
+export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
+  readonly connection: ConnectionDelegate;
+  readonly outbox: OutboxMirror;
+  readonly keys: LeaderProxy['keys'];
+  readonly encryption: LeaderProxy['encryption'];
+  readonly sync: SyncDelegate = {
+    push: (event) => {
+      this.#lastPush = this.#push(event).catch(() => event.is === 'page' && event.done(false));
+    },
+    waitForQueue: async () => void (await this.#lastPush),
+  };
+  /** The leader sends the change to the server when it receives the write. */
+  readonly settings: LeaderProxy['settings'] = {
+    set: (id, patch) => {
+      this.#internals.engine.own.addPatch(id, patch);
+      this.#internals.settings.apply(id);
+    },
+  };
   readonly #internals: EngineInternals;
   readonly #options: FollowerOptions;
   readonly #link: LeaderLink;
-  readonly #overrides = new Overrides();
-  readonly #outbox: OutboxMirror;
+  readonly #unsubscribe: () => void;
   readonly #encryption: RemoteEncryption;
   #lastPush: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -61,17 +72,35 @@ export class Follower {
     this.#internals = internals;
     this.#options = options;
     this.#link = link;
-    this.#outbox = new OutboxMirror(internals, writer, () => link.send('drain'));
+    this.outbox = new OutboxMirror(internals, writer, () => link.send('drain'));
     this.#encryption = new RemoteEncryption(internals, link);
-    this.#outbox.install(this.#overrides);
-    this.#encryption.install(this.#overrides);
-    this.#forwardCalls();
-    this.#forwardSync();
+    this.keys = this.#encryption.keys;
+    this.encryption = this.#encryption.access;
+    this.connection = this.#forwardConnection();
+    // A hidden leader does not notice that the user has returned.
+    this.#unsubscribe = internals.engine.host.onSignal(() => {
+      if (link.term === 0) return;
+      link.ping();
+      link.send('probe');
+    });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#overrides.restore();
+    this.#unsubscribe();
+  }
+
+  callWhenReady<T>(method: string, request: unknown): Promise<T> | undefined {
+    // The name of a new encrypted group is sent through the queue, so that it survives a change of leader.
+    if (method === 'Conversations.Update') {
+      const { conversationId } = request as UpdateRequest;
+      if (this.#internals.engine.localGroup(conversationId)?.encryption === 'mls') return undefined;
+    }
+    return this.#forwardCall<T>(method, request);
+  }
+
+  syncNow(id: ConversationId): void {
+    this.#link.send('syncNow', id);
   }
 
   applySnapshot({ state, logs, sends, pushCount = 0 }: Snapshot): void {
@@ -80,16 +109,16 @@ export class Follower {
     this.#applyLogs(logs);
     engine.groups.adoptAll();
     directs.adoptAll();
-    this.#outbox.reset(sends);
+    this.outbox.reset(sends);
     this.#applyState(state);
     views.refreshAll();
     views.onTakeover();
-    const keys = [...this.#outbox.refs.keys()];
+    const keys = [...this.outbox.refs.keys()];
     this.#options.writer.written
       .then(() => this.#link.request('drain'))
       // If the leader changes, its snapshot repeats the check.
       .then(
-        () => this.#outbox.dropMissing(keys),
+        () => this.outbox.dropMissing(keys),
         () => undefined,
       );
   }
@@ -101,7 +130,7 @@ export class Follower {
     else if (message.is === 'synced') this.#applySync(message, isStale);
     else if (message.is === 'evicted') this.#applyLogs(message.logs);
     else if (message.is === 'frames') this.#applyFrames(message.frames);
-    else if (message.is === 'outbox') this.#outbox.apply(message);
+    else if (message.is === 'outbox') this.outbox.apply(message);
     else if (message.is === 'response') this.#link.onResponse(message);
     else if (message.is === 'failed') events.emit('failed', message.event);
     else if (message.is === 'arrived' && !isStale) announce(engine, events, message.arrived);
@@ -124,7 +153,7 @@ export class Follower {
   async promote(commit: () => boolean): Promise<void> {
     const internals = this.#internals;
     const { writer } = this.#options;
-    const mirror = this.#outbox;
+    const mirror = this.outbox;
     const logs: ConversationLog[] = [];
     const loaded = await loadCache(internals.store, (chunk) => logs.push(...chunk));
     await Follower.load(internals, false);
@@ -146,11 +175,10 @@ export class Follower {
     internals.resume(outbox, logs, loaded);
   }
 
-  #forwardCalls(): void {
-    const { engine, markers, settings } = this.#internals;
-    const { connection } = engine;
+  #forwardConnection(): ConnectionDelegate {
+    const { connection } = this.#internals.engine;
     const link = this.#link;
-    this.#overrides.replace(connection, {
+    return {
       get isReady() {
         return isReady(connection.state.get());
       },
@@ -165,50 +193,15 @@ export class Follower {
         }
         return connection.isReady;
       },
-    } satisfies FollowerConnection);
-    const callLocally = engine.callWhenReady.bind(engine);
-    this.#overrides.replace(engine, {
-      callWhenReady: async <T>(method: string, request: unknown) => {
-        // The name of a new encrypted group is sent through the queue, so that it survives a change of leader.
-        if (method === 'Conversations.Update') {
-          const { conversationId } = request as UpdateRequest;
-          if (engine.localGroup(conversationId)?.encryption === 'mls')
-            return callLocally<T>(method, request);
-        }
-        if (link.term === 0) await connection.untilReady();
-        // This tab may have become the leader during the wait.
-        if (this.#isClosed) return engine.callWhenReady<T>(method, request);
-        return (await link.request('callWhenReady', method, request)) as T;
-      },
-      syncNow: (id) => link.send('syncNow', id),
-    } satisfies FollowerEngine);
-    this.#overrides.replace(markers, { read: () => undefined } satisfies FollowerMarkers);
-    this.#overrides.replace(settings, {
-      set: (id, patch) => {
-        engine.own.addPatch(id, patch);
-        settings.apply(id);
-      },
-    } satisfies FollowerSettings);
-    // A hidden leader does not notice that the user has returned.
-    this.#overrides.defer(
-      engine.host.onSignal(() => {
-        if (link.term === 0) return;
-        link.ping();
-        link.send('probe');
-      }),
-    );
+    };
   }
 
-  #forwardSync(): void {
-    this.#overrides.replace(this.#internals.store, {
-      writeCache: async () => undefined,
-    } satisfies FollowerStore);
-    this.#overrides.replace(this.#internals.getSync(), {
-      push: (event) => {
-        this.#lastPush = this.#push(event).catch(() => event.is === 'page' && event.done(false));
-      },
-      waitForQueue: async () => void (await this.#lastPush),
-    } satisfies FollowerSync);
+  async #forwardCall<T>(method: string, request: unknown): Promise<T> {
+    const { engine } = this.#internals;
+    if (this.#link.term === 0) await engine.connection.untilReady();
+    // This tab may have become the leader during the wait.
+    if (this.#isClosed) return engine.callWhenReady<T>(method, request);
+    return (await this.#link.request('callWhenReady', method, request)) as T;
   }
 
   async #push(event: SyncEvent): Promise<void> {

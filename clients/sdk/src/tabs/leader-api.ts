@@ -65,7 +65,7 @@ export class LeaderApi {
   }
 
   callConversations(method: ConversationMethod, args: unknown[]): unknown {
-    const conversations = requireEncryption(this.#internals.engine.sealed);
+    const conversations = requireEncryption(this.#internals.sealed);
     return (conversations as unknown as Methods<EncryptedConversations>)[method](...args);
   }
 

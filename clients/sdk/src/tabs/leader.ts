@@ -1,6 +1,7 @@
 /** The tab that owns the data and the connection. It publishes its changes, and serves the requests of its followers. */
 import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
 import type { LogRecord } from '../log/conversation-log.ts';
+import type { SettledRef } from '../outbox/outbox.ts';
 import type { ConversationId, ServerFrame, User } from '../protocol/contract.ts';
 import { ClientError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import type { MessageBatch } from '../sync/message-batch.ts';
@@ -9,7 +10,6 @@ import { Elections } from './elections.ts';
 import type { EngineInternals } from '../engine.ts';
 import { LeaderApi } from './leader-api.ts';
 import { OutboxPublisher } from './outbox-publisher.ts';
-import { Overrides } from './overrides.ts';
 import { QueueReader } from './send-queue.ts';
 import type {
   FollowerMessage,
@@ -19,6 +19,7 @@ import type {
   Port,
   TabFocus,
 } from './tab-messages.ts';
+import type { ChangePublisher } from './tabs-port.ts';
 
 /** A follower can close after it has queued a send and before it has notified the leader. */
 const SWEEP_MS = 3_000;
@@ -32,12 +33,12 @@ interface KnownFollower {
   readonly stopPresence: () => void;
 }
 
-export class Leader {
+export class Leader implements ChangePublisher {
   readonly elections: Elections;
   readonly #internals: EngineInternals;
   readonly #port: Port;
   readonly #term: number;
-  readonly #overrides = new Overrides();
+  readonly #subscriptions: (() => void)[] = [];
   readonly #followers = new Map<string, KnownFollower>();
   readonly #queue: QueueReader;
   readonly #publisher: OutboxPublisher;
@@ -62,9 +63,17 @@ export class Leader {
       await this.#queue.drain();
       this.#publisher.flush();
     });
-    this.#observeOutbox();
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Call this once the engine reports its changes to this leader. */
+  start(): void {
+    const { engine } = this.#internals;
+    this.#subscriptions.push(engine.on('failed', (event) => this.#post({ is: 'failed', event })));
     this.#observeState();
-    this.#observeConnection();
     // A follower may have created a group while this tab was loading. Its messages must wait, and may need encryption.
     engine.groups.adoptAll();
     void this.#queue.drain();
@@ -75,7 +84,7 @@ export class Leader {
     this.#post({ is: 'resigned', wasReplaced });
     this.#isClosed = true;
     this.#cancelSweep?.();
-    this.#overrides.restore();
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
     for (const component of [this.#queue, this.#publisher, this.elections]) component.stop();
     for (const tab of [...this.#followers.keys()]) this.#forget(tab);
   }
@@ -119,22 +128,24 @@ export class Leader {
     this.#post({ is: 'arrived', arrived });
   }
 
-  #observeOutbox(): void {
-    const { engine, views } = this.#internals;
-    const onOutboxChange = views.onOutboxChange.bind(views);
-    const onSendCached = views.onSendCached.bind(views);
-    this.#overrides.replace(views, {
-      onOutboxChange: (id, settled) => {
-        if (settled) this.#queue.onAccepted(settled.entry.key, settled.sequence);
-        this.#publisher.onChange(settled);
-        onOutboxChange(id, settled);
-      },
-      onSendCached: (id) => {
-        this.#publisher.onChange();
-        onSendCached(id);
-      },
-    });
-    this.#overrides.defer(engine.on('failed', (event) => this.#post({ is: 'failed', event })));
+  onOutboxChange(settled?: SettledRef): void {
+    if (settled) this.#queue.onAccepted(settled.entry.key, settled.sequence);
+    this.#publisher.onChange(settled);
+  }
+
+  /** The server does not report these changes to the device that made them. */
+  onResult(method: string, result: unknown): void {
+    const { engine, events } = this.#internals;
+    if (method === 'Users.UpdateMe') engine.myself.setUser(result as User);
+    if (method === 'Notifications.UpdateSettings') {
+      const hint = { topic: 'notifications' };
+      this.onFrames([{ hint }]);
+      events.emit('hint', hint);
+    }
+  }
+
+  listFocused(): readonly ConversationId[] {
+    return [...this.#followers.values()].flatMap(({ focus }) => focus.conversations);
   }
 
   #observeState(): void {
@@ -145,34 +156,7 @@ export class Leader {
     const { user, features } = engine.account;
     const encryption = (options.e2ee as EndToEnd | undefined)?.state;
     for (const store of [engine.connection.state, user, features, encryption, engine.sealed?.inUse])
-      if (store !== undefined) this.#overrides.defer(store.subscribe(publish));
-  }
-
-  #observeConnection(): void {
-    const { engine, events } = this.#internals;
-    const { focus, connection } = engine;
-    const setFocus = focus.set.bind(focus);
-    const call = connection.call.bind(connection);
-    this.#overrides.replace(focus, {
-      set: (ids) =>
-        setFocus([
-          ...ids,
-          ...[...this.#followers.values()].flatMap((each) => each.focus.conversations),
-        ]),
-    });
-    this.#overrides.replace(connection, {
-      // The server does not report these changes to the device that made them.
-      call: async <T>(method: string, request: unknown): Promise<T> => {
-        const result = await call<T>(method, request);
-        if (method === 'Users.UpdateMe') engine.myself.setUser(result as User);
-        if (method === 'Notifications.UpdateSettings') {
-          const hint = { topic: 'notifications' };
-          this.onFrames([{ hint }]);
-          events.emit('hint', hint);
-        }
-        return result;
-      },
-    });
+      if (store !== undefined) this.#subscriptions.push(store.subscribe(publish));
   }
 
   async #serve(request: Extract<FollowerMessage, { is: 'request' }> & Header): Promise<void> {
@@ -197,7 +181,7 @@ export class Leader {
 
   /** The server pushes typing and presence only for what the connection has in focus. */
   #track(tab: string, focus: TabFocus): void {
-    const { engine, views } = this.#internals;
+    const { engine } = this.#internals;
     const heardMs = engine.host.monotonicMs();
     const known = this.#followers.get(tab);
     this.elections.voters.add(tab);
@@ -207,19 +191,19 @@ export class Leader {
     const presence = engine.focus.people.store(focus.users);
     this.#followers.set(tab, { heardMs, focus, stopPresence: presence.subscribe(() => undefined) });
     known?.stopPresence();
-    engine.focus.set(views.open());
+    engine.updateFocus();
     // The server does not repeat the presence of users who were already in focus.
     const users = [...presence.get()].map(([userId, each]) => ({ userId, ...each }));
     if (users.length > 0) this.onFrames([{ presence: { users } }]);
   }
 
   #forget(tab: string): void {
-    const { engine, views } = this.#internals;
+    const { engine } = this.#internals;
     this.#followers.get(tab)?.stopPresence();
     this.#followers.delete(tab);
     this.elections.voters.delete(tab);
     if (this.#isClosed) return;
-    engine.focus.set(views.open());
+    engine.updateFocus();
     void this.#queue.drain();
   }
 

@@ -3,16 +3,15 @@
  * once, so they reach the leader before any request that depends on them. Only the leader reports them to the server.
  */
 import type { Draft } from '../conversation-interface.ts';
-import type { LocalDirect } from '../local/local-state.ts';
+import type { LocalDirect, LocalStateSharing } from '../local/local-state.ts';
 import type { SettingsPatch } from '../local/settings-patch.ts';
 import { type OwnTable, SHARED_FENCE, type StorePut } from '../storage/store-port.ts';
 import type { LocalGroup } from '../views/info.ts';
 import type { EngineInternals } from '../engine.ts';
-import type { Overrides } from './overrides.ts';
 import type { TabGroup } from './tabs-port.ts';
 import type { Port } from './tab-messages.ts';
 
-export class LocalSharing {
+export class LocalSharing implements LocalStateSharing {
   readonly #internals: EngineInternals;
   readonly #group: TabGroup;
   readonly #port: Port;
@@ -24,26 +23,22 @@ export class LocalSharing {
     this.#port = port;
   }
 
-  install(overrides: Overrides): void {
-    const { engine, store } = this.#internals;
-    const { own } = engine;
-    const group = this.#group;
-    const write = own.write.bind(own);
-    const setDraft = own.setDraft.bind(own);
-    const isActive = (): boolean => group.isLeading || group.isFollowing;
-    overrides.replace(own, {
-      write: (all) => {
-        if (group.isFollowing) store.writeOwn(all, SHARED_FENCE).catch(() => undefined);
-        else write(all);
-        const puts = all.filter(({ table }) => table !== 'drafts');
-        if (isActive() && puts.length > 0) this.#port.post({ is: 'written', puts });
-      },
-      setDraft: (id, draft) => {
-        if (isActive() && !this.#isApplyingDraft) this.#port.post({ is: 'draft', id, draft });
-        this.#isApplyingDraft = false;
-        setDraft(id, draft);
-      },
-    });
+  get fence(): number | undefined {
+    return this.#group.isFollowing ? SHARED_FENCE : undefined;
+  }
+
+  get #isActive(): boolean {
+    return this.#group.isLeading || this.#group.isFollowing;
+  }
+
+  onWrite(all: readonly StorePut<OwnTable>[]): void {
+    const puts = all.filter(({ table }) => table !== 'drafts');
+    if (this.#isActive && puts.length > 0) this.#port.post({ is: 'written', puts });
+  }
+
+  onDraft(id: string, draft: Draft): void {
+    if (this.#isActive && !this.#isApplyingDraft) this.#port.post({ is: 'draft', id, draft });
+    this.#isApplyingDraft = false;
   }
 
   applyDraft(id: string, draft: Draft): void {
@@ -89,7 +84,7 @@ export class LocalSharing {
     const { engine } = this.#internals;
     const isNew = group !== undefined && !engine.own.groups.has(id);
     setOrDelete(engine.own.groups, id, group);
-    if (!this.#group.isLeading && !this.#group.isFollowing) return;
+    if (!this.#isActive) return;
     if (group === undefined) engine.outbox.setPaused(id, false);
     if (isNew) engine.groups.adoptAll();
     if (isNew && this.#group.isLeading) engine.groups.onOnline();

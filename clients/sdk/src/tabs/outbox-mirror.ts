@@ -3,18 +3,16 @@ import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { ENTRIES_MAX } from '../outbox/outbox-machine.ts';
-import type { Outbox } from '../outbox/outbox.ts';
+import type { Outbox, OutboxDelegate } from '../outbox/outbox.ts';
 import { SendRef } from '../outbox/send-ref.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import { ClientError, featureDisabledError, getReason } from '../protocol/errors.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 import type { EngineInternals } from '../engine.ts';
-import type { FollowerOutbox, FollowerOutboxMachine } from './follower-methods.ts';
-import type { Overrides } from './overrides.ts';
 import type { QueuedCommand, QueueWriter } from './send-queue.ts';
 import type { MirroredSend, OutboxChange } from './tab-messages.ts';
 
-export class OutboxMirror {
+export class OutboxMirror implements OutboxDelegate {
   readonly refs: Map<Key, SendRef>;
   /** This tab's sends that the leader has not reported yet, in the order they were written. */
   readonly queued: Map<Key, OutboxEntry> = new Map();
@@ -36,17 +34,12 @@ export class OutboxMirror {
     this.refs = engine.outbox.refs;
   }
 
-  install(overrides: Overrides): void {
-    const { outbox } = this.#internals.engine;
-    overrides.replace(outbox, {
-      add: this.#add,
-      rewrite: this.#rewrite,
-      setPaused: () => undefined,
-    } satisfies FollowerOutbox);
-    overrides.replace(outbox.machine, {
-      entry: (key) => this.#getEntry(key),
-      getEntries: (id) => this.#getIndex().get(id) ?? [],
-    } satisfies FollowerOutboxMachine);
+  entry(key: Key): OutboxEntry | undefined {
+    return this.#sends.get(key)?.entry ?? this.queued.get(key);
+  }
+
+  getEntries(id: ConversationId): readonly OutboxEntry[] {
+    return this.#getIndex().get(id) ?? [];
   }
 
   /** Replaces the entries with those of a new leader. */
@@ -83,7 +76,7 @@ export class OutboxMirror {
       this.#remove(key)?.markRejected({ reason: 'CANCELED', retryable: false });
   }
 
-  readonly #add: Outbox['add'] = (written, alongside, attached?: readonly OutgoingFile[]) => {
+  readonly add: Outbox['add'] = (written, alongside, attached?: readonly OutgoingFile[]) => {
     const files = attached ?? [];
     if (this.refs.size >= ENTRIES_MAX)
       throw new ClientError('OVERLOADED', 'too many pending messages');
@@ -113,7 +106,7 @@ export class OutboxMirror {
     return ref;
   };
 
-  readonly #rewrite: Outbox['rewrite'] = (key, content, alongside) => {
+  readonly rewrite: Outbox['rewrite'] = (key, content, alongside) => {
     const ref = this.refs.get(key);
     if (this.#sends.get(key)?.isRewritable !== true) return undefined;
     this.#append({ is: 'rewrite', key, content }, alongside());
@@ -125,7 +118,7 @@ export class OutboxMirror {
     const ref = this.refs.get(key) ?? new SendRef(key);
     this.refs.set(key, ref);
     const request = (is: 'retry' | 'cancel'): boolean => {
-      const entry = this.#getEntry(key);
+      const entry = this.entry(key);
       const isUnsent = is === 'cancel' && entry?.number === undefined;
       const isPossible = entry !== undefined && (entry.failed !== undefined || isUnsent);
       if (isPossible) this.#append({ is, key });
@@ -140,10 +133,6 @@ export class OutboxMirror {
     this.#writer.append(command, alongside).then(this.#onQueued, () => undefined);
   }
 
-  #getEntry(key: Key): OutboxEntry | undefined {
-    return this.#sends.get(key)?.entry ?? this.queued.get(key);
-  }
-
   #take(key: Key): SendRef | undefined {
     const ref = this.refs.get(key);
     if (this.#withFiles.delete(key)) this.#files?.drop(key);
@@ -153,7 +142,7 @@ export class OutboxMirror {
   }
 
   #remove(key: Key): SendRef | undefined {
-    const id = this.#getEntry(key)?.conversationId;
+    const id = this.entry(key)?.conversationId;
     const ref = this.#take(key);
     if (id !== undefined) this.#internals.views.onOutboxChange(id, undefined);
     return ref;

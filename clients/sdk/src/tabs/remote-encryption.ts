@@ -1,17 +1,17 @@
 /** Encryption in a follower. The follower never loads keys: the leader performs every operation that needs them. */
-import type { EncryptionState, EndToEnd } from '../e2ee/e2ee-interface.ts';
-import type { EncryptedConversations, EncryptionInfo } from '../encrypted/encryption-interface.ts';
+import type { EncryptionState, EndToEnd, KeysDelegate } from '../e2ee/e2ee-interface.ts';
+import type { EncryptionAccess, EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import { KEY_METHODS } from '../encrypted/method-names.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import { type Cell, isShallowEqual } from '../store.ts';
 import type { EngineInternals } from '../engine.ts';
-import type { FollowerEncryption, FollowerKeys } from './follower-methods.ts';
 import type { LeaderApi } from './leader-api.ts';
 import type { LeaderLink } from './leader-link.ts';
-import type { Overrides } from './overrides.ts';
 import type { LeaderState } from './tab-messages.ts';
 
 export class RemoteEncryption {
+  readonly keys: KeysDelegate;
+  readonly access: EncryptionAccess | undefined;
   readonly #internals: EngineInternals;
   readonly #link: LeaderLink;
   readonly #infos = new Map<ConversationId, EncryptionInfo | undefined>();
@@ -21,18 +21,17 @@ export class RemoteEncryption {
   constructor(internals: EngineInternals, link: LeaderLink) {
     this.#internals = internals;
     this.#link = link;
+    this.keys = this.#forwardKeys();
+    this.access = internals.sealed && this.#forwardAccess(internals.sealed);
   }
 
-  install(overrides: Overrides): void {
-    const { engine, options } = this.#internals;
-    const { sealed } = engine;
+  #forwardKeys(): KeysDelegate {
     const link = this.#link;
-    if (sealed === undefined) return;
     const forwarded = KEY_METHODS.map((method) => [
       method,
       (...args: unknown[]) => link.request('callKeys', method, args),
     ]);
-    overrides.replace(options.e2ee as EndToEnd, {
+    return {
       ...(Object.fromEntries(forwarded) as Pick<EndToEnd, (typeof KEY_METHODS)[number]>),
       link: async (scanned) => {
         const code = await link.request('beginLink', scanned);
@@ -41,10 +40,19 @@ export class RemoteEncryption {
         linked.catch(() => undefined);
         return { code, linked };
       },
-    } satisfies FollowerKeys);
-    const getLocalInfo = sealed.info.bind(sealed);
-    overrides.replace<EncryptedConversations>(sealed, {
-      info: (id) => this.#getInfo(id, getLocalInfo(id)),
+    };
+  }
+
+  #forwardAccess(own: EncryptionAccess): EncryptionAccess {
+    const { engine } = this.#internals;
+    const link = this.#link;
+    return {
+      inUse: own.inUse,
+      get drafts() {
+        return own.drafts;
+      },
+      open: (batch, puts) => own.open(batch, puts),
+      info: (id) => this.#getInfo(id, own.info(id)),
       // If the leader is unavailable, assume encryption to be safe.
       isEncrypted: (id) => this.#call<boolean>('isEncrypted', id).catch(() => true),
       checkRead: (id, range) => this.#call<number>('checkRead', id, range).catch(() => range.after),
@@ -56,7 +64,7 @@ export class RemoteEncryption {
         encrypt: (...args) => link.request('callSignals', 'encrypt', args) as Promise<string>,
         decrypt: (...args) => link.request('callSignals', 'decrypt', args),
       },
-    } satisfies FollowerEncryption);
+    };
   }
 
   applyState({ encryption, isEncryptionInUse }: LeaderState): void {

@@ -45,7 +45,8 @@ class ChannelTabGroup implements TabGroup {
   }
 
   get leader(): Leader | undefined {
-    return this.session?.leader;
+    const leader = this.session?.leader;
+    return leader?.isClosed ? undefined : leader;
   }
 
   get isFollowing(): boolean {
@@ -110,10 +111,12 @@ class ChannelTabGroup implements TabGroup {
     const channel = this.#channel;
     if (channel === undefined) return Promise.resolve(undefined);
     return (this.#loading ??= import('./tab-session.ts').then(
-      ({ TabSession }) =>
-        channel === this.#channel
-          ? (this.session = new TabSession(this.#internals, this, channel))
-          : undefined,
+      ({ TabSession }) => {
+        if (channel !== this.#channel) return undefined;
+        this.session = new TabSession(this.#internals, this, channel);
+        if (this.isLeading) this.session.lead();
+        return this.session;
+      },
       () => (this.#loading = undefined),
     ));
   }

@@ -9,7 +9,6 @@ import { Follower } from './follower.ts';
 import { LeaderLink } from './leader-link.ts';
 import { Leader } from './leader.ts';
 import { LocalSharing } from './local-sharing.ts';
-import { Overrides } from './overrides.ts';
 import { QueueReader, QueueWriter } from './send-queue.ts';
 import type { TabGroup } from './tabs-port.ts';
 import type { Envelope, Header, LeaderMessage, Port, Snapshot } from './tab-messages.ts';
@@ -24,13 +23,13 @@ export function queueUnsaved(internals: EngineInternals, outbox: Outbox): Promis
 export class TabSession {
   leader: Leader | undefined;
   follower: Follower | undefined;
+  readonly sharing: LocalSharing;
   readonly #internals: EngineInternals;
   readonly #group: TabGroup;
   readonly #port: Port;
   readonly #link: LeaderLink;
   readonly #writer: QueueWriter;
-  readonly #sharing: LocalSharing;
-  readonly #overrides = new Overrides();
+  readonly #unsubscribe: () => void;
   /** True while this tab accepts a leader. */
   #wantsLeader = false;
   /** False once a client that serves no followers, such as a tab of an earlier release, may have taken the data. */
@@ -58,17 +57,16 @@ export class TabSession {
     };
     this.#link = new LeaderLink(host, this.#port, () => this.#onSilent());
     this.#writer = new QueueWriter(internals);
-    this.#sharing = new LocalSharing(internals, group, this.#port);
-    this.#sharing.install(this.#overrides);
-    this.#overrides.defer(
-      engine.on('signedOut', ({ reason }) => this.#port.post({ is: 'signed-out', reason })),
+    this.sharing = new LocalSharing(internals, group, this.#port);
+    this.#unsubscribe = engine.on('signedOut', ({ reason }) =>
+      this.#port.post({ is: 'signed-out', reason }),
     );
-    if (group.isLeading) this.lead();
   }
 
   lead(): void {
     this.leader?.close();
     this.leader = new Leader(this.#internals, this.#port);
+    this.leader.start();
   }
 
   /** Called at startup if another tab has the lock. Resolves to false if that tab does not respond. */
@@ -136,7 +134,7 @@ export class TabSession {
     this.#link.stop();
     this.follower?.close();
     this.leader = this.follower = undefined;
-    this.#overrides.restore();
+    this.#unsubscribe();
     this.#finishStart(false);
   }
 
@@ -152,9 +150,9 @@ export class TabSession {
         if (this.#wantsLeader) this.#link.ping();
         return;
       case 'written':
-        return this.#sharing.applyWrites(message.puts);
+        return this.sharing.applyWrites(message.puts);
       case 'draft':
-        return this.#sharing.applyDraft(message.id, message.draft);
+        return this.sharing.applyDraft(message.id, message.draft);
       case 'signed-out':
         return void this.#onSignOut(message.reason, message);
       case 'snapshot':

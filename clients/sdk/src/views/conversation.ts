@@ -501,7 +501,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   #getEntries(): { readonly entry: OutboxEntry; readonly ref: MessageRef }[] {
-    return this.#context.outbox.machine.getEntries(this.id).flatMap((entry) => {
+    return this.#context.outbox.entries.getEntries(this.id).flatMap((entry) => {
       const ref = this.#context.outbox.getRef(entry.key);
       return ref === undefined ? [] : [{ entry, ref }];
     });
@@ -548,12 +548,12 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   #getDependency(key: Key): { after?: Key } {
-    return this.#context.outbox.machine.entry(key) === undefined ? {} : { after: key };
+    return this.#context.outbox.entries.entry(key) === undefined ? {} : { after: key };
   }
 
   /** Refers to a message by its key while it is pending, and by its sequence number afterward. */
   #toRowRef(key: Key): RowRef {
-    if (this.#context.outbox.machine.entry(key) !== undefined) return { key };
+    if (this.#context.outbox.entries.entry(key) !== undefined) return { key };
     const sequence = this.#findSequence(key);
     if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
     return { sequence };

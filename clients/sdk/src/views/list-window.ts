@@ -175,7 +175,7 @@ export function createListSource(
       memberUserIds?.filter((id) => id !== deps.me()).flatMap((id) => users.getNames(id)) ??
       (kind === 'group' ? [name] : users.getNames(peerUserId)),
     pendingTimeMs: (id) => {
-      const newest = deps.outbox().machine.getEntries(id).at(-1);
+      const newest = deps.outbox().entries.getEntries(id).at(-1);
       return newest === undefined ? undefined : getQueuedServerMs(newest);
     },
     shouldList: (id) => own.drafts.has(id) || own.groups.has(id),

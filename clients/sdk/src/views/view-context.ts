@@ -10,7 +10,7 @@ import type { LocalGroup } from './info.ts';
 import type { MarkedUnread } from './marked-unread.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from './users.ts';
-import type { EncryptedConversations, ReadRange } from '../encrypted/encryption-interface.ts';
+import type { EncryptionAccess, ReadRange } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
 import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { SavedDraft } from '../local/draft.ts';
@@ -40,7 +40,7 @@ export interface ViewContext extends ServerCalls {
   readonly history: History;
   readonly markedUnread: MarkedUnread;
   /** Absent if the client does not use encryption. */
-  readonly sealed: EncryptedConversations | undefined;
+  readonly sealed: EncryptionAccess | undefined;
   /** The server's URL. */
   readonly url: string;
   me(): UserId;

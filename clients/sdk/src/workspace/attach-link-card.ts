@@ -16,13 +16,13 @@ export async function attachLinkCard(
   let edit: MessageRef | undefined;
   try {
     const engine = getEngine(client);
-    const original = engine.outbox.machine.entry(sent.key)?.action;
+    const original = engine.outbox.entries.entry(sent.key)?.action;
     if (original?.is !== 'message') return;
     const written = original.content.text?.body;
     const { conversationId: id, sequence } = await sent.accepted;
     const card = await fetchCard();
     const isChanging = (): boolean =>
-      engine.outbox.machine
+      engine.outbox.entries
         .getEntries(id)
         .some(({ action }) => action.is === 'edit' || action.is === 'delete');
     if (card === undefined || isChanging()) return;
