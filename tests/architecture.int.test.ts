@@ -86,18 +86,12 @@ const CLIENT_FOUNDATION = ['i18n', 'text', 'ui'];
 
 /** The imports between a client's folders that are part of a cycle. Remove entries, but do not add any. */
 const CLIENT_CYCLES = splitWords({
-  'sdk/connection': 'storage',
-  'sdk/e2ee': 'encrypted storage',
-  'sdk/encrypted': 'e2ee log outbox storage sync workspace',
-  'sdk/erasure': 'connection local log outbox sync',
-  'sdk/local': 'log outbox storage views',
-  'sdk/log': 'sync',
-  'sdk/outbox': 'connection local log storage sync views',
-  'sdk/storage': 'log views',
-  'sdk/sync': 'encrypted erasure log outbox storage views',
-  'sdk/tabs': 'connection e2ee encrypted erasure local log outbox storage sync views',
-  'sdk/views': 'encrypted local log outbox storage sync',
-  'sdk/workspace': 'local log outbox storage tabs views',
+  'sdk/e2ee': 'encrypted',
+  'sdk/encrypted': 'e2ee outbox sync',
+  'sdk/local': 'outbox sync views',
+  'sdk/outbox': 'local',
+  'sdk/sync': 'encrypted outbox',
+  'sdk/views': 'encrypted local outbox sync',
 });
 
 const PURE =

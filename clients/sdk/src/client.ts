@@ -17,7 +17,7 @@ import { Engine } from './engine.ts';
 import { DevicePush } from './local/push.ts';
 import { ClientError } from './protocol/errors.ts';
 import { MessageSearch } from './views/message-search.ts';
-import type { UserStore } from './views/users.ts';
+import type { UserStore } from './people/users.ts';
 
 interface OwnPresence {
   readonly status?: OwnStatus;

@@ -59,7 +59,7 @@ export {
 } from '../../../core/portable/messages/message-summary.ts';
 export { isReadOnScreen } from '../../../core/portable/messages/notification-rules.ts';
 export { foldForSearch, matchesName } from '../../../core/portable/search/name-search.ts';
-export { notifyLevel } from './views/notify-level.ts';
+export { notifyLevel } from './log/notify-level.ts';
 export {
   type Activity,
   type ActivityEntry,
@@ -77,7 +77,7 @@ export {
 export { isQuietTime, type QuietDay } from '../../../core/portable/messages/quiet-time.ts';
 export * from './workspace/assistant.ts';
 export * from './workspace/emoji.ts';
-export * from './workspace/user-groups.ts';
+export * from './people/user-groups.ts';
 export * from './workspace/member-search.ts';
 export { ClientError } from './protocol/errors.ts';
 export { type HostPort, type HostSignal, platformHost } from './host.ts';

@@ -2,7 +2,7 @@
 import type { Content } from '../message-interface.ts';
 import type { Body, ConversationId, Entity, UserId } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
-import { listUserGroups, type UserGroup } from '../workspace/user-groups.ts';
+import { listUserGroups, type UserGroup } from '../people/user-groups.ts';
 import { findMessage } from './edit-lifetime.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import { GROUP_MENTIONS_MAX } from './sanitize-content.ts';

@@ -13,7 +13,7 @@ import {
   wipeUser,
 } from './browser-data.ts';
 import { checkSession } from './check-session.ts';
-import { pickChecks } from './pick-checks.ts';
+import { pickChecks } from '../sync/pick-checks.ts';
 
 /** Checks the stored users other than `current`. A revoked or erased user may never start a client here again. */
 export async function wipeEndedSessions(

@@ -6,7 +6,7 @@ import { ConversationLog } from '../log/conversation-log.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { Sync } from '../sync/sync.ts';
-import { pickChecks } from './pick-checks.ts';
+import { pickChecks } from '../sync/pick-checks.ts';
 
 interface UnsentData {
   readonly own: LocalState;

@@ -23,7 +23,7 @@ import type {
 import { countsAsMention } from '../../../../core/portable/messages/mention-entities.ts';
 import { ConversationReceipts, type Watermarks } from './conversation-receipts.ts';
 import { isHidden } from './hidden-messages.ts';
-import type { Messages } from '../sync/message-batch.ts';
+import type { Messages } from './message-batch.ts';
 import {
   applyControl,
   isControl,

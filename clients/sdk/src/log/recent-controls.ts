@@ -5,7 +5,7 @@
  */
 import type { LogRow, Sequence, UserId } from '../protocol/contract.ts';
 import { applyControl, getTarget } from './message-merge.ts';
-import type { Messages } from '../sync/message-batch.ts';
+import type { Messages } from './message-batch.ts';
 
 const CONTROLS_MAX = 64;
 

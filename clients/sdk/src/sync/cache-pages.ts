@@ -8,7 +8,7 @@
  * crash.
  */
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import type { MessageSizeDelta } from './message-batch.ts';
+import type { MessageSizeDelta } from '../log/message-batch.ts';
 import type { Span } from '../log/ranges.ts';
 import type { CacheTable, StoredPair, StorePut } from '../storage/store-port.ts';
 

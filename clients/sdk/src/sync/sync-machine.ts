@@ -22,9 +22,9 @@ import type {
 } from '../protocol/contract.ts';
 import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messages.ts';
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
-import type { MessageBatch } from './message-batch.ts';
+import type { MessageBatch } from '../log/message-batch.ts';
 import { PreviewAssembler, type PreviewUpdate } from './preview-assembler.ts';
-import { notifyLevel } from '../views/notify-level.ts';
+import { notifyLevel } from '../log/notify-level.ts';
 import { ALL_ROWS, type Span, findSpan } from '../log/ranges.ts';
 import { unreadCount } from '../log/unread.ts';
 

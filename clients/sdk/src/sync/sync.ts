@@ -13,9 +13,9 @@ import type {
   SyncConversationAnswer,
 } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
-import { pickChecks } from '../erasure/pick-checks.ts';
+import { pickChecks } from './pick-checks.ts';
 import type { HostPort } from '../host.ts';
-import { MessageBatch, type MessageSizeDelta } from './message-batch.ts';
+import { MessageBatch, type MessageSizeDelta } from '../log/message-batch.ts';
 import { readPages } from './read-pages.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';

@@ -4,7 +4,7 @@ import type { LogRecord } from '../log/conversation-log.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 import type { ConversationId, ServerFrame, User } from '../protocol/contract.ts';
 import { ClientError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
-import type { MessageBatch } from '../sync/message-batch.ts';
+import type { MessageBatch } from '../log/message-batch.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 import { Elections } from './elections.ts';
 import type { EngineInternals } from '../engine.ts';

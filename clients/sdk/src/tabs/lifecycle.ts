@@ -8,7 +8,7 @@ import type { Credential } from '../account-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { HostPort } from '../host.ts';
-import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
+import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from './load-cache.ts';
 import type { Lease, LockPort } from './locks.ts';
 import type { LocalState } from '../local/local-state.ts';
 import type { Promotable, TabGroup } from './tabs-port.ts';

@@ -7,7 +7,7 @@ import type { MySettings } from '../local/my-settings.ts';
 import type { Outbox, OutboxDelegate, SettledRef } from '../outbox/outbox.ts';
 import type { ConversationId, ServerFrame } from '../protocol/contract.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
-import type { MessageBatch } from '../sync/message-batch.ts';
+import type { MessageBatch } from '../log/message-batch.ts';
 import type { SyncDelegate } from '../sync/sync.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 

@@ -11,7 +11,7 @@ import type {
 } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
-import { notifyLevel } from './notify-level.ts';
+import { notifyLevel } from '../log/notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';

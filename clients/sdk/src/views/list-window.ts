@@ -7,7 +7,7 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import { getQueuedServerMs } from '../outbox/outbox-entry.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { LocalState } from '../local/local-state.ts';
-import type { UserStore } from './users.ts';
+import type { UserStore } from '../people/users.ts';
 import { matchesName, splitQuery } from '../../../../core/portable/search/name-search.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { unreadCount } from '../log/unread.ts';

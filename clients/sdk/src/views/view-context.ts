@@ -9,7 +9,7 @@ import type { HostPort } from '../host.ts';
 import type { LocalGroup } from './info.ts';
 import type { MarkedUnread } from './marked-unread.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { UserStore } from './users.ts';
+import type { UserStore } from '../people/users.ts';
 import type { EncryptionAccess, ReadRange } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
 import type { ServerCalls } from '../protocol/server-calls.ts';

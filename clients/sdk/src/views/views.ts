@@ -8,7 +8,7 @@ import type { ConversationId, UserId } from '../protocol/contract.ts';
 import type { LiveConversation } from './conversation.ts';
 import type { OpenTimeline } from './view-context.ts';
 import { LiveListWindow, type ListSource } from './list-window.ts';
-import type { MessageBatch } from '../sync/message-batch.ts';
+import type { MessageBatch } from '../log/message-batch.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import { Derived } from '../store.ts';

@@ -2,7 +2,7 @@
 import { useEffect } from 'react';
 import type { Conversation } from '../../conversation-interface.ts';
 import type { User } from '../../protocol/contract.ts';
-import type { UserGroup } from '../../workspace/user-groups.ts';
+import type { UserGroup } from '../../people/user-groups.ts';
 import { MENTION_START } from '../../markup.ts';
 import { useClient, useStore } from '../../react.ts';
 import { getMemberIds, useKnownMembers } from '../people/known-members.ts';

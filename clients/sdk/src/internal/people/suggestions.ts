@@ -3,7 +3,7 @@ import type { Client } from '../../client-interface.ts';
 import type { Conversation } from '../../conversation-interface.ts';
 import type { User } from '../../protocol/contract.ts';
 import { type MemberQuery, searchMembers } from '../../workspace/member-search.ts';
-import type { UserGroup } from '../../workspace/user-groups.ts';
+import type { UserGroup } from '../../people/user-groups.ts';
 import { foldName } from '../../markup.ts';
 import { getReason } from '../../protocol/errors.ts';
 import { getTypedName, hasGeneratedUsername } from './typed-user.ts';

@@ -1,7 +1,7 @@
 /** The user groups that the composer can suggest and mention. */
 import type { Client } from '../../client-interface.ts';
 import type { Text } from '../../protocol/contract.ts';
-import { listUserGroups, type UserGroup } from '../../workspace/user-groups.ts';
+import { listUserGroups, type UserGroup } from '../../people/user-groups.ts';
 import { useClient, useMe, useStore } from '../../react.ts';
 import { useEffect, useState } from 'react';
 import { foldName, type MentionResolver } from '../../markup.ts';

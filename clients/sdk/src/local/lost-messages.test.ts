@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { LostMessages } from './lost-messages.ts';
-import type { OutboxEntry } from './outbox-entry.ts';
+import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 
 /** Returns the thread in which reply 3 is offered again, after the server has lost everything but message 1. */
 async function findThreadOfLostReply(threadRoot: number): Promise<number | undefined> {

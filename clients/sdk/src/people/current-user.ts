@@ -1,6 +1,6 @@
 /** The current user's profile, including both the public fields and the private fields that only they can see. */
 import type { User } from '../protocol/contract.ts';
-import type { UserStore } from '../views/users.ts';
+import type { UserStore } from './users.ts';
 import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { Cell } from '../store.ts';
 

@@ -13,9 +13,9 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import { getRecipient } from '../local/local-directs.ts';
-import type { Markers } from '../local/markers.ts';
-import type { LocalState } from '../local/local-state.ts';
+import { getRecipient } from './local-directs.ts';
+import type { Markers } from './markers.ts';
+import type { LocalState } from './local-state.ts';
 import { getReason } from '../protocol/errors.ts';
 import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';

@@ -5,10 +5,10 @@
  */
 import type { UserId } from '../protocol/contract.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
-import { CACHED_MAX } from '../views/users.ts';
-import type { ResilientStore } from './resilient-store.ts';
-import type { FirstScreenRecord } from './first-screen-cache.ts';
-import { type StoredPair, under } from './store-port.ts';
+import { CACHED_MAX } from '../people/users.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+import type { FirstScreenRecord } from '../storage/first-screen-cache.ts';
+import { type StoredPair, under } from '../storage/store-port.ts';
 
 /** The first chunks are small, so that the first screen can be painted between them. */
 const CHUNK = 100;

@@ -1,7 +1,7 @@
 /** Looks up users by ID. Cached users are returned immediately, and others are fetched from the server in batches on demand. */
 import type { ContactState, People } from '../account-interface.ts';
 import type { Store } from '../store.ts';
-import { Contacts } from '../local/contacts.ts';
+import { Contacts } from './contacts.ts';
 import type { ConversationId, Sequence, ServerFrame, User, UserId } from '../protocol/contract.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { HostPort } from '../host.ts';
