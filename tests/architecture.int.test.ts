@@ -87,11 +87,7 @@ const CLIENT_FOUNDATION = ['i18n', 'text', 'ui'];
 /** The imports between a client's folders that are part of a cycle. Remove entries, but do not add any. */
 const CLIENT_CYCLES = splitWords({
   'sdk/e2ee': 'encrypted',
-  'sdk/encrypted': 'e2ee outbox sync',
-  'sdk/local': 'outbox sync views',
-  'sdk/outbox': 'local',
-  'sdk/sync': 'encrypted outbox',
-  'sdk/views': 'encrypted local outbox sync',
+  'sdk/encrypted': 'e2ee',
 });
 
 const PURE =

@@ -18,8 +18,8 @@ import type {
 } from '../protocol/contract.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { Store } from '../store.ts';
+import type { BatchDecryptor } from '../sync/sync.ts';
 import type { SyncEvent, SyncMachine } from '../sync/sync-machine.ts';
 
 /** Encrypts drafts for the account's own devices. Both methods return undefined if this device has no usable key. */
@@ -54,18 +54,13 @@ export type EncryptionInfo = Partial<
   Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough' | 'undecrypted' | 'resent'>
 >;
 
-export interface EncryptedConversations extends ContentPort, Encrypted {
+export interface EncryptedConversations extends BatchDecryptor, ContentPort, Encrypted {
   readonly drafts?: DraftCipher | undefined;
   readonly signals?: SignalCipher | undefined;
   /** Called when the device's own data is loaded and writable. */
   start(): void;
   /** Called when the client is connected. */
   online(): void;
-  /**
-   * Replaces encrypted content with its plaintext before the sync state machine receives the batch, and adds events for
-   * any other resulting changes. `puts` are written with the batch. Returns undefined if there is nothing to wait for.
-   */
-  open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined;
   /**
    * Intercepts calls that depend on data that only this device has, and either handles them locally or adds the data to
    * the request. Returns undefined if the call should go to the server unchanged.

@@ -8,20 +8,19 @@ import { ConversationLog } from '../log/conversation-log.ts';
 import { shouldRetryLater, toRejection } from '../protocol/errors.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { HostPort } from '../host.ts';
-import type { LocalGroup } from '../views/info.ts';
 import { groupConversationId } from '../protocol/ids.ts';
 import { parseInviteCode } from '../protocol/invite-code.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import { toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
-import type { LocalState } from './local-state.ts';
-import type { ViewContext } from '../views/view-context.ts';
+import type { LocalGroup, LocalState } from './local-state.ts';
+import type { LocalContext } from './local-context.ts';
 
 const RETRY_MS = 3_000;
 /** A new account publishes its keys within seconds. If the keys are still missing on the second attempt, retry less often. */
 const SELDOM_MS = 10_000;
 
 export interface GroupCreatorHooks {
-  readonly client: Pick<ViewContext, 'me' | 'call' | 'callWhenReady' | 'isReady'>;
+  readonly client: Pick<LocalContext, 'me' | 'call' | 'callWhenReady' | 'isReady'>;
   /** Pauses or resumes sending to a group. */
   setPaused(id: ConversationId, isHeld: boolean): void;
   /** Adds a conversation that exists only on this device. */

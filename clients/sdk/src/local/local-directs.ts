@@ -9,14 +9,14 @@ import type { HostPort } from '../host.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { LocalState } from './local-state.ts';
-import type { ViewContext } from '../views/view-context.ts';
+import type { LocalContext } from './local-context.ts';
 
 /** Above this limit, the oldest conversations are dropped unless they have a draft. */
 export const DIRECTS_MAX = 500;
 const DIRECT = 'direct:';
 
 export interface LocalDirectsHooks {
-  readonly client: Pick<ViewContext, 'me' | 'getLog'>;
+  readonly client: Pick<LocalContext, 'me' | 'getLog'>;
   /** Adds a conversation that exists only on this device. */
   adopt(log: ConversationLog): void;
 }

@@ -5,13 +5,25 @@
 import type { Draft } from '../conversation-interface.ts';
 import type { ConversationId, DeviceId, Sequence, UserId } from '../protocol/contract.ts';
 import type { SettingsPatch } from './settings-patch.ts';
-import type { LocalGroup } from '../views/info.ts';
+import type { Reason } from '../../../../core/portable/reasons.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type OwnTable, type StoredPair, type StorePut, under } from '../storage/store-port.ts';
 
 export interface Identity {
   readonly userId: UserId;
   readonly deviceId: DeviceId;
+}
+
+/** The stored form of a group that was created on this device and does not exist on the server yet. */
+export interface LocalGroup {
+  readonly conversationId: ConversationId;
+  readonly requestId: string;
+  readonly name: string;
+  readonly members: readonly UserId[];
+  readonly encryption?: 'mls' | undefined;
+  readonly createTimeMs: number;
+  readonly failed?: Reason;
+  readonly failedMetadata?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A direct conversation that was opened on this device and does not exist on the server yet. */

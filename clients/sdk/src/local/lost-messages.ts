@@ -19,8 +19,7 @@ import type { LocalState } from './local-state.ts';
 import { getReason } from '../protocol/errors.ts';
 import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
-import type { ViewContext } from '../views/view-context.ts';
-import type { Views } from '../views/views.ts';
+import type { LocalContext } from './local-context.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
 
 const PAGE_ROWS = 200;
@@ -28,15 +27,19 @@ const PAGE_ROWS = 200;
 const PAGES_MAX = 10;
 const NONE: Message = { sequence: 0 };
 
+interface ResetListener {
+  onReset(id: ConversationId): void;
+}
+
 export class LostMessages {
-  readonly #context: ViewContext;
+  readonly #context: LocalContext;
   readonly #state: LocalState;
   readonly #markers: Markers;
-  readonly #views: Views;
+  readonly #views: ResetListener;
   readonly #waiting = new Map<ConversationId, readonly Message[]>();
   #isRunning = false;
 
-  constructor(context: ViewContext, own: LocalState, marks: Markers, views: Views) {
+  constructor(context: LocalContext, own: LocalState, marks: Markers, views: ResetListener) {
     this.#context = context;
     this.#state = own;
     this.#markers = marks;

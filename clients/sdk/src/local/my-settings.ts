@@ -5,7 +5,7 @@
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
 import type { SettingsPatch } from './settings-patch.ts';
-import type { ViewContext } from '../views/view-context.ts';
+import type { LocalContext } from './local-context.ts';
 import { getReason } from '../protocol/errors.ts';
 import type { HostPort } from '../host.ts';
 import type { PendingHide } from '../log/hidden-messages.ts';
@@ -17,7 +17,7 @@ const RETRY_MS = 5_000;
 const MUTE_CHECK_MS = 3_600_000;
 
 export interface MySettingsHooks {
-  readonly client: Pick<ViewContext, 'getLog' | 'call' | 'isReady'>;
+  readonly client: Pick<LocalContext, 'getLog' | 'call' | 'isReady'>;
   expectResource(): (resource: ConversationResource) => void;
   /** Called when a conversation's mute period ends. */
   onUnmuted(id: ConversationId): void;

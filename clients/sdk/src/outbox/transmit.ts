@@ -3,7 +3,6 @@
  * undefined if the connection closed.
  */
 import type { Connection } from '../connection/connection.ts';
-import type { LocalDirects } from '../local/local-directs.ts';
 import type { ClientFrame } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxHooks } from './outbox.ts';
@@ -13,7 +12,7 @@ const KNOWN_SEQUENCE_LEVEL = 11;
 
 export function createTransmitter(
   connection: Connection,
-  directs: LocalDirects,
+  directs: { withRecipient(entry: OutboxEntry): OutboxEntry },
 ): OutboxHooks['request'] {
   return (entries, answered) => {
     const frames: ClientFrame[] = [];

@@ -18,7 +18,6 @@ import type { HostPort } from '../host.ts';
 import { MessageBatch, type MessageSizeDelta } from '../log/message-batch.ts';
 import { readPages } from './read-pages.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import {
   createOutcome,
@@ -49,11 +48,19 @@ const GRACE_MS = 150;
 const OWN_KEPT_MAX = 200;
 const LATE_MS = 5_000;
 
+export interface BatchDecryptor {
+  /**
+   * Replaces encrypted content with its plaintext before the sync state machine receives the batch, and adds events for
+   * any other resulting changes. `puts` are written with the batch. Returns undefined if there is nothing to wait for.
+   */
+  open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined;
+}
+
 export interface SyncHooks {
   readonly client: {
     call<T>(...call: MethodCall): Promise<T>;
     isReady(): boolean;
-    readonly sealed: Pick<EncryptedConversations, 'open'> | undefined;
+    readonly sealed: BatchDecryptor | undefined;
   };
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;

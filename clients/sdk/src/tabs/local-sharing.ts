@@ -3,10 +3,9 @@
  * once, so they reach the leader before any request that depends on them. Only the leader reports them to the server.
  */
 import type { Draft } from '../conversation-interface.ts';
-import type { LocalDirect, LocalStateSharing } from '../local/local-state.ts';
+import type { LocalDirect, LocalGroup, LocalStateSharing } from '../local/local-state.ts';
 import type { SettingsPatch } from '../local/settings-patch.ts';
 import { type OwnTable, SHARED_FENCE, type StorePut } from '../storage/store-port.ts';
-import type { LocalGroup } from '../views/info.ts';
 import type { EngineInternals } from '../engine.ts';
 import type { TabGroup } from './tabs-port.ts';
 import type { Port } from './tab-messages.ts';

@@ -13,22 +13,10 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import { notifyLevel } from '../log/notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
-import type { Reason } from '../../../../core/portable/reasons.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';
 import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
+import type { LocalGroup } from '../local/local-state.ts';
 import { isThreadOnly } from '../log/thread-summary.ts';
-
-/** The stored form of a group that was created on this device and does not exist on the server yet. */
-export interface LocalGroup {
-  readonly conversationId: ConversationId;
-  readonly requestId: string;
-  readonly name: string;
-  readonly members: readonly UserId[];
-  readonly encryption?: 'mls' | undefined;
-  readonly createTimeMs: number;
-  readonly failed?: Reason;
-  readonly failedMetadata?: Readonly<Record<string, string>> | undefined;
-}
 
 export interface InfoContext {
   readonly me: UserId;

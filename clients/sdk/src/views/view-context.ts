@@ -1,18 +1,15 @@
 /** The client interface that conversations, timelines and lists depend on. */
 import type { Account } from '../account.ts';
 import type { Timeline } from '../conversation-interface.ts';
-import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
-import type { ConversationLog } from '../log/conversation-log.ts';
-import type { History } from '../sync/history.ts';
+import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { SettingsPatch } from '../local/settings-patch.ts';
 import type { HostPort } from '../host.ts';
-import type { LocalGroup } from './info.ts';
+import type { LocalContext } from '../local/local-context.ts';
+import type { LocalGroup } from '../local/local-state.ts';
 import type { MarkedUnread } from './marked-unread.ts';
-import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from '../people/users.ts';
 import type { EncryptionAccess, ReadRange } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
-import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { SavedDraft } from '../local/draft.ts';
 
 export interface OpenTimeline {
@@ -32,19 +29,15 @@ export interface AttachedTimeline extends Timeline, OpenTimeline {
   onOnline(): void;
 }
 
-export interface ViewContext extends ServerCalls {
+export interface ViewContext extends LocalContext {
   readonly host: HostPort;
   readonly account: Pick<Account, 'features'>;
-  readonly outbox: Outbox;
   readonly people: UserStore;
-  readonly history: History;
   readonly markedUnread: MarkedUnread;
   /** Absent if the client does not use encryption. */
   readonly sealed: EncryptionAccess | undefined;
   /** The server's URL. */
   readonly url: string;
-  me(): UserId;
-  getLog(id: ConversationId): ConversationLog | undefined;
   /** Returns a locally created group that does not exist on the server yet. */
   localGroup(id: ConversationId): LocalGroup | undefined;
   readonly groups: { discard(id: ConversationId): void };
