@@ -9,6 +9,16 @@ import { pickStrings } from '../react/pick-strings.ts';
 import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 
 const WORKER = 'service-worker';
+/** The chat's entry, and the modules that the lists of both layouts need. Their imports join the same file. */
+const CHAT_MODULES = [
+  'session/session.tsx',
+  'list/sidebar-tabs.tsx',
+  'list/use-snapshot.ts',
+  'list/use-row-menu.tsx',
+  'list/use-first-row-mark.ts',
+  'search/search-field.tsx',
+  'search/lazy-results.tsx',
+];
 
 export default defineConfig({
   root: import.meta.dirname,
@@ -47,7 +57,7 @@ export default defineConfig({
             // Otherwise, each lazy screen splits the code that it shares with these screens into small files.
             { name: 'start', test: /\/web\/src\/main\.tsx$/ },
             { name: 'invite', test: /\/web\/src\/account\/invite-page\.tsx$/ },
-            { name: 'chat', test: /\/web\/src\/session\/session\.tsx$/ },
+            { name: 'chat', test: (id) => CHAT_MODULES.some((path) => id.endsWith(`/src/${path}`)) },
           ],
         },
         chunkFileNames: (chunk) => `assets/${nameChunk(chunk.facadeModuleId ?? '')}-[hash].js`,
