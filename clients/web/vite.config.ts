@@ -57,7 +57,10 @@ export default defineConfig({
             // Otherwise, each lazy screen splits the code that it shares with these screens into small files.
             { name: 'start', test: /\/web\/src\/main\.tsx$/ },
             { name: 'invite', test: /\/web\/src\/account\/invite-page\.tsx$/ },
-            { name: 'chat', test: (id) => CHAT_MODULES.some((path) => id.endsWith(`/src/${path}`)) },
+            {
+              name: 'chat',
+              test: (id) => CHAT_MODULES.some((path) => id.endsWith(`/src/${path}`)),
+            },
           ],
         },
         chunkFileNames: (chunk) => `assets/${nameChunk(chunk.facadeModuleId ?? '')}-[hash].js`,

@@ -36,7 +36,11 @@ import type { FirstScreen, LoadedCache } from './tabs/load-cache.ts';
 import { type LiveListWindow, createListSource } from './views/list-window.ts';
 import { LostMessages } from './local/lost-messages.ts';
 import type { Encrypted } from './encrypted-interface.ts';
-import type { EncryptedConversations, EncryptionAccess, ReadRange } from './encrypted/encryption-interface.ts';
+import type {
+  EncryptedConversations,
+  EncryptionAccess,
+  ReadRange,
+} from './encrypted/encryption-interface.ts';
 import { Markers } from './local/markers.ts';
 import type { MessageBatch } from './log/message-batch.ts';
 import { MySettings } from './local/my-settings.ts';

@@ -2,7 +2,12 @@
  * Starts a client before the encryption code has loaded. Until then, the client only handles unencrypted conversations,
  * and `Standby` runs the downgrade checks. Everything else loads the code and waits.
  */
-import type { EncryptionState, EndToEnd, KeysContext, KeysDelegate } from './e2ee/e2ee-interface.ts';
+import type {
+  EncryptionState,
+  EndToEnd,
+  KeysContext,
+  KeysDelegate,
+} from './e2ee/e2ee-interface.ts';
 import type { Standby } from './e2ee/standby.ts';
 import { getContent, iterateCounted, iterateItems } from './encrypted/batch-items.ts';
 import type {
@@ -53,7 +58,8 @@ export function lazyEndToEnd(fetchCode: () => Promise<EndToEnd>): LazyEndToEnd {
         : (await getKeys()).waitingDevices(code),
     newLinkCode: () => loader.require().keys.newLinkCode(),
     connect: (client) => loader.require().keys.connect(client),
-    conversations: (_port, given) => createConversations(loader, (loader.context = context = given)),
+    conversations: (_port, given) =>
+      createConversations(loader, (loader.context = context = given)),
   };
 }
 

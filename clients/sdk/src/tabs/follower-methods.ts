@@ -3,7 +3,10 @@
  * safe to run in one. A new method does not compile until you do one or the other.
  */
 import type { Connection } from '../connection/connection.ts';
-import type { EncryptedConversations, EncryptionAccess } from '../encrypted/encryption-interface.ts';
+import type {
+  EncryptedConversations,
+  EncryptionAccess,
+} from '../encrypted/encryption-interface.ts';
 import type { Engine } from '../engine.ts';
 import type { Markers } from '../local/markers.ts';
 import type { MySettings } from '../local/my-settings.ts';
@@ -18,11 +21,15 @@ type MethodName<T> = keyof T &
   }[keyof T];
 
 /** The methods of `T` that are neither delegated nor local. */
-type Unlisted<T, Delegate, Local extends MethodName<T>> = Exclude<MethodName<T>, keyof Delegate | Local>;
+type Unlisted<T, Delegate, Local extends MethodName<T>> = Exclude<
+  MethodName<T>,
+  keyof Delegate | Local
+>;
 
 /** These use local state, or components that have delegates. */
 type FollowerEngine = Unlisted<
-  Engine, LeaderProxy,
+  Engine,
+  LeaderProxy,
   | 'start'
   | 'stop'
   | 'takeOver'
@@ -57,7 +64,8 @@ type FollowerEngine = Unlisted<
 
 /** A follower never starts its connection. `callWhenReady` and `untilReady` use the mirrored state. */
 type FollowerConnection = Unlisted<
-  Connection, LeaderProxy['connection'],
+  Connection,
+  LeaderProxy['connection'],
   | 'restore'
   | 'start'
   | 'stop'
@@ -73,28 +81,36 @@ type FollowerConnection = Unlisted<
 
 /** The engine calls these only in the leader. */
 type FollowerMarkers = Unlisted<
-  Markers, unknown,
+  Markers,
+  unknown,
   'read' | 'onStored' | 'forget' | 'live' | 'lost' | 'stop'
 >;
 
 /** `apply` is local, and only the leader has connection events. */
-type FollowerSettings = Unlisted<MySettings, LeaderProxy['settings'], 'apply' | 'onOnline' | 'stop' | 'lost'>;
+type FollowerSettings = Unlisted<
+  MySettings,
+  LeaderProxy['settings'],
+  'apply' | 'onOnline' | 'stop' | 'lost'
+>;
 
 /** All tabs share the databases. `writeCache` does nothing in a follower. */
 type FollowerStore = Unlisted<
-  ResilientStore, unknown,
+  ResilientStore,
+  unknown,
   'open' | 'close' | 'claim' | 'readOwn' | 'readCache' | 'writeOwn' | 'writeCache' | 'wipe'
 >;
 
 /** A follower's own queue stays empty. */
 type FollowerSync = Unlisted<
-  Sync, LeaderProxy['sync'],
+  Sync,
+  LeaderProxy['sync'],
   'getUnwritten' | 'lost' | 'stop' | 'syncNow' | 'onStorageLost' | 'syncOne' | 'settled'
 >;
 
 /** A follower's outbox is never loaded or connected. Its getters read the mirror. */
 type FollowerOutbox = Unlisted<
-  Outbox, LeaderProxy['outbox'],
+  Outbox,
+  LeaderProxy['outbox'],
   | 'load'
   | 'stop'
   | 'insert'
@@ -110,13 +126,15 @@ type FollowerOutbox = Unlisted<
 
 /** Only the leader transmits sends. */
 type FollowerOutboxMachine = Unlisted<
-  Outbox['machine'], LeaderProxy['outbox'],
+  Outbox['machine'],
+  LeaderProxy['outbox'],
   'step' | 'numberUnsaved' | 'getState' | 'isRewritable' | 'conversations' | 'nextTickMs'
 >;
 
 /** These run only in the leader, or need no keys of their own. */
 type FollowerEncryption = Unlisted<
-  EncryptedConversations, EncryptionAccess,
+  EncryptedConversations,
+  EncryptionAccess,
   | 'seal'
   | 'isPlain'
   | 'resolveMentions'
@@ -132,4 +150,13 @@ type FollowerEncryption = Unlisted<
 >;
 
 /** Must be empty. Otherwise, the compiler reports that `Follower` lacks these methods. */
-export type UnlistedMethods = FollowerEngine | FollowerConnection | FollowerMarkers | FollowerSettings | FollowerStore | FollowerSync | FollowerOutbox | FollowerOutboxMachine | FollowerEncryption;
+export type UnlistedMethods =
+  | FollowerEngine
+  | FollowerConnection
+  | FollowerMarkers
+  | FollowerSettings
+  | FollowerStore
+  | FollowerSync
+  | FollowerOutbox
+  | FollowerOutboxMachine
+  | FollowerEncryption;
