@@ -12,7 +12,7 @@ import {
 } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { formatJson, printOutput, printMessage, formatSecond, printTable } from './output.ts';
-import { formatCsvLine, CSV_BOM } from './csv.ts';
+import { formatCsvLine, CSV_BOM } from '../core/portable/text/csv.ts';
 
 interface Filters {
   readonly by?: string;

@@ -37,7 +37,7 @@ import { printSummary, buildSummary } from './import-summary.ts';
 import { checkWritable } from './output-file.ts';
 import { pluralize, printMessage } from './output.ts';
 import { Progress } from './progress.ts';
-import { escapeCell, CSV_BOM } from './csv.ts';
+import { escapeCell, CSV_BOM } from '../core/portable/text/csv.ts';
 
 interface ImportOptions extends JsonOption {
   readonly from?: HistoryKind;

@@ -40,7 +40,7 @@ export * from './internal/permissions/roles.ts';
 export * from './internal/permissions/use-feature.ts';
 export * from './internal/permissions/use-restrictions.ts';
 export * from './internal/timeline/announcer.ts';
-export * from './internal/timeline/conversation-link.ts';
+export * from '../../../core/portable/messages/conversation-link.ts';
 export * from './internal/timeline/preview-rows.ts';
 export * from './internal/timeline/service-text.ts';
 export * from './internal/timeline/starts-unread.ts';
