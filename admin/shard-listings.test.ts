@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { messageIdRaw } from '../core/portable/id-format.ts';
 import { trimJournal } from '../broker/runtime/journal/journal-scan.ts';
 import { DIRECT, sendMany } from '../broker/runtime/testing/test-commands.ts';
 import { TEST_LIMITS, TestNode } from '../broker/runtime/testing/test-node.ts';
 import { queryStore } from '../broker/service/testing/query-store.ts';
 import { hex } from '../core/bytes.ts';
 import { NO_ID } from '../core/command.ts';
-import { encodeId, getSlot, messageIdRaw } from '../core/ids.ts';
+import { encodeId, getSlot } from '../core/ids.ts';
 import type { Journal } from '../platform/journal/contract.ts';
 import { findMessage } from '../platform/journal/find-message.ts';
 import { scanConversations } from '../platform/journal/scan-conversations.ts';

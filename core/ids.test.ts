@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
+import { messageIdRaw } from './portable/id-format.ts';
 import {
   decodeId,
   decodeUuid,
   directConversationRaw,
   encodeId,
   encodeUuid,
-  messageIdRaw,
   newRawId,
   parseId,
   getSlot,

@@ -6,7 +6,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { compareBytes } from './bytes.ts';
 import { ParleyError } from './errors.ts';
-import { decodeId, ID_ALPHABET, ID_BYTES } from './portable/id-format.ts';
+import { decodeId, ID_ALPHABET, ID_BYTES, writeTimeAndVersion } from './portable/id-format.ts';
 
 export { decodeId, ID_BYTES };
 
@@ -225,30 +225,6 @@ export function getSlot(raw: Uint8Array): number {
   return (((raw[14] ?? 0) & 15) << 8) | (raw[15] ?? 0);
 }
 
-/**
- * Returns a message's global ID. This is a UUIDv7 whose 74 free bits hold the sequence number (40 bits) and the last 34
- * bits of the conversation ID. The sequence number and slot can therefore be recovered from an ID without an index, and
- * IDs sort by timestamp and then by sequence number.
- */
-export function messageIdRaw(
-  timeMs: number,
-  sequence: number,
-  conversation: Uint8Array,
-): Uint8Array {
-  const raw = new Uint8Array(ID_BYTES);
-  const high = Math.floor(sequence / 2 ** 28); // 12 bits: rand_a
-  const low = sequence % 2 ** 28; // 28 bits, then 34 bits of the conversation ID: rand_b (62)
-  raw[6] = high >>> 8;
-  raw[7] = high & 255;
-  raw[8] = low >>> 22;
-  raw[9] = (low >>> 14) & 255;
-  raw[10] = (low >>> 6) & 255;
-  raw[11] = ((low & 63) << 2) | ((conversation[11] ?? 0) & 3);
-  for (let i = 12; i < ID_BYTES; i++) raw[i] = conversation[i] ?? 0;
-  writeTimeAndVersion(raw, timeMs, 7);
-  return raw;
-}
-
 /** Extracts the sequence number from a message's global ID. */
 export function messageSequence(raw: Uint8Array): number {
   const byte = (i: number): number => raw[i] ?? 0;
@@ -287,17 +263,4 @@ function deriveId(label: string, first: Uint8Array, second: Uint8Array): Uint8Ar
   raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
   raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
   return raw;
-}
-
-function writeTimeAndVersion(raw: Uint8Array, timeMs: number, version: number): void {
-  const high = Math.floor(timeMs / 2 ** 32);
-  const low = timeMs >>> 0;
-  raw[0] = high >>> 8;
-  raw[1] = high & 255;
-  raw[2] = low >>> 24;
-  raw[3] = (low >>> 16) & 255;
-  raw[4] = (low >>> 8) & 255;
-  raw[5] = low & 255;
-  raw[6] = ((raw[6] ?? 0) & 15) | (version << 4);
-  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
 }

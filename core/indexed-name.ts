@@ -1,7 +1,7 @@
 /** A user's names in the forms that member search compares, so that a search does not normalize any of them. */
+import { foldMention } from './portable/messages/mention-names.ts';
 import type { UserId } from './ids.ts';
 import { foldText, splitNameLoosely } from './portable/search/name-search.ts';
-import { normalizeUnicode } from './portable/text/normalize-unicode.ts';
 
 export interface UserNames {
   readonly userId: UserId;
@@ -36,9 +36,4 @@ export function indexName({ userId, username, displayName, isBot }: UserNames): 
     parts: ['', ...splitNameLoosely(`${name.slice(0, SEARCHED_UNITS_MAX)} ${handle}`)].join(' '),
     sortKey: [foldText(name).slice(0, units).padEnd(units), userId].join(''),
   };
-}
-
-/** A mention ignores case and character width, but not accents. */
-export function foldMention(name: string): string {
-  return normalizeUnicode(name, 'NFKC').toLowerCase();
 }

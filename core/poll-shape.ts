@@ -17,8 +17,3 @@ export function getOptionCount(shape: number): number {
 export function isMultipleChoice(shape: number): boolean {
   return shape >= MULTIPLE;
 }
-
-/** Returns the option number, from 1 to 10, that a keycap emoji votes for, or 0 for any other reaction. */
-export function parseVote(emoji: string): number {
-  return emoji === '🔟' ? 10 : Number(/^([1-9])\ufe0f?\u20e3$/.exec(emoji)?.[1] ?? 0);
-}

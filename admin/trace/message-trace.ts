@@ -4,15 +4,9 @@
  * happened, but never the message content.
  */
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import {
-  decodeUuid,
-  encodeId,
-  encodeUuid,
-  messageIdRaw,
-  parseId,
-  type UserId,
-} from '../../core/ids.ts';
+import { decodeUuid, encodeId, encodeUuid, parseId, type UserId } from '../../core/ids.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -5,10 +5,14 @@
 import { ParleyError } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
 import { USER_IDS_MAX } from '../../core/field-limits.ts';
-import { foldMention, type IndexedName, SORT_KEY_UNITS } from '../../core/indexed-name.ts';
-import { UNSPACED_SCRIPTS } from '../../core/portable/markup/parser.ts';
+import { type IndexedName, SORT_KEY_UNITS } from '../../core/indexed-name.ts';
 import { splitQueryLoosely } from '../../core/portable/search/name-search.ts';
 import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
+import {
+  foldMention,
+  isNameBoundary,
+  MENTION_UNITS_MAX,
+} from '../../core/portable/messages/mention-names.ts';
 import { parseAddress, toUserIds } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { ResponseOf } from '../methods/method-names.ts';
@@ -38,9 +42,6 @@ const PAGE_DEFAULT = 50;
 /** Reading a profile costs about as much as comparing 20 names. */
 const PROFILE_BATCH_COST = 20 * USER_IDS_MAX;
 const POSITION_BYTES = 2 * (1 + SORT_KEY_UNITS);
-/** These two rules are also those of the composer (clients/sdk/src/markup/markup.ts). */
-const MENTION_UNITS_MAX = 50;
-const NAME_CONTINUES = /^(?:[._-]*[\p{L}\p{N}]|\p{M})/u;
 
 export const MEMBER_SEARCH_HANDLERS: Handlers<
   'Conversations.SearchMembers' | 'Conversations.ResolveMentions'
@@ -165,8 +166,7 @@ function decodePosition(bytes: Uint8Array): Position {
 function listReadings(text: string): { name: string; length: number }[] {
   const readings = [];
   for (let length = Math.min(text.length, MENTION_UNITS_MAX); length > 0; length--) {
-    const next = NAME_CONTINUES.exec(text.slice(length))?.[0];
-    if (next === undefined || (UNSPACED_SCRIPTS.test(next) && !/\p{M}/u.test(next)))
+    if (isNameBoundary(text, length))
       readings.push({ name: foldMention(text.slice(0, length)), length });
   }
   return readings;

@@ -1,8 +1,9 @@
 /** Validates polls, and looks up the poll that an edit or a vote targets (docs/decisions/0096-poll-shapes.md). */
 import { NO_ID } from '../../core/command.ts';
 import { toParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
-import { parseVote, toPollShape } from '../../core/poll-shape.ts';
+import { toPollShape } from '../../core/poll-shape.ts';
 import { isBlank } from '../../core/portable/text/text-cleanup.ts';
+import { parseVote, isNumberedInOrder } from '../../core/portable/messages/poll-votes.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Poll, TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';
@@ -12,8 +13,6 @@ import { badField } from '../validation/field-errors.ts';
 import { checkFields } from '../validation/field-rule.ts';
 import type { Routine } from '../routines/routine.ts';
 import { readMessageAt } from '../routines/read-message.ts';
-
-const NUMBERED_LINE = /^[ \t]*([1-9]\ufe0f?\u20e3|🔟).*/gmu;
 
 export function checkPoll(
   poll: Plain<Poll>,
@@ -39,11 +38,7 @@ export function findPollProblem(
 ): string | undefined {
   if (![question, ...options].every((part) => body.includes(part)))
     return 'requires a text that contains the question and every option';
-  const isNumberedRight = [...body.matchAll(NUMBERED_LINE)].every(([line, keycap = '']) => {
-    const option = options[parseVote(keycap) - 1];
-    return option !== undefined && line.includes(/.*/.exec(option)?.[0] ?? '');
-  });
-  return isNumberedRight || isImported
+  return isNumberedInOrder(body, options) || isImported
     ? undefined
     : 'requires a text in which each line that starts with a keycap emoji has the option with that number';
 }

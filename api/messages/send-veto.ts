@@ -5,7 +5,8 @@
  */
 import { sameBytes } from '../../core/bytes.ts';
 import { type Reason, ParleyError } from '../../core/errors.ts';
-import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/ids.ts';
+import { ID_BYTES, readMessageId, SEQUENCE_MAX } from '../../core/ids.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import type { Caller } from '../methods/caller.ts';
 import { readDirectory } from '../sync/directory.ts';
 import { findNonRegularUsers } from '../encryption/encryption-rules.ts';

@@ -6,10 +6,11 @@
 import { isZero, utf8 } from '../../core/bytes.ts';
 import { encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import { decodeUuid, encodeId, messageIdRaw } from '../../core/ids.ts';
+import { decodeUuid, encodeId } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import { toPollShape } from '../../core/poll-shape.ts';
 import { BODY_KIND } from '../../core/row.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   SendRequest as SendRequestMessage,

@@ -10,7 +10,7 @@
  */
 import { ByteReader, ByteWriter, EMPTY, sameBytes, text } from '../../core/bytes.ts';
 import { canonicalEmoji } from '../../core/portable/text/emoji-forms.ts';
-import { parseVote } from '../../core/poll-shape.ts';
+import { parseVote } from '../../core/portable/messages/poll-votes.ts';
 
 export const REACTION_KINDS_MAX = 20;
 

@@ -3,8 +3,8 @@
  * general-purpose codec is five times slower. message-writer.test.ts checks that both encoders produce the same bytes.
  */
 import { allocateTransient, EMPTY } from '../../core/bytes.ts';
-import { messageIdRaw } from '../../core/ids.ts';
 import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import type {
   ScanAnswer,

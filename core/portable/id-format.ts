@@ -26,3 +26,41 @@ export function decodeId(prefix: string, text: string): Uint8Array | undefined {
   }
   return raw;
 }
+
+/**
+ * Returns a message's global ID. This is a UUIDv7 whose 74 free bits hold the sequence number (40 bits) and the last 34
+ * bits of the conversation ID. The sequence number and slot can therefore be recovered from an ID without an index, and
+ * IDs sort by timestamp and then by sequence number.
+ */
+export function messageIdRaw(
+  timeMs: number,
+  sequence: number,
+  conversation: Uint8Array,
+): Uint8Array {
+  const raw = new Uint8Array(ID_BYTES);
+  const high = Math.floor(sequence / 2 ** 28); // 12 bits: rand_a
+  const low = sequence % 2 ** 28; // 28 bits, then 34 bits of the conversation ID: rand_b (62)
+  raw[6] = high >>> 8;
+  raw[7] = high & 255;
+  raw[8] = low >>> 22;
+  raw[9] = (low >>> 14) & 255;
+  raw[10] = (low >>> 6) & 255;
+  raw[11] = ((low & 63) << 2) | ((conversation[11] ?? 0) & 3);
+  for (let i = 12; i < ID_BYTES; i++) raw[i] = conversation[i] ?? 0;
+  writeTimeAndVersion(raw, timeMs, 7);
+  return raw;
+}
+
+/** Writes the 48-bit timestamp, the version and the variant of a UUID. */
+export function writeTimeAndVersion(raw: Uint8Array, timeMs: number, version: number): void {
+  const high = Math.floor(timeMs / 2 ** 32);
+  const low = timeMs >>> 0;
+  raw[0] = high >>> 8;
+  raw[1] = high & 255;
+  raw[2] = low >>> 24;
+  raw[3] = (low >>> 16) & 255;
+  raw[4] = (low >>> 8) & 255;
+  raw[5] = low & 255;
+  raw[6] = ((raw[6] ?? 0) & 15) | (version << 4);
+  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
+}

@@ -2,9 +2,10 @@
  * A connection can receive a row in one of three forms: in full, without its body (for the connection that sent it), or
  * as just an update to the conversation's head. Each form is encoded at most once per format.
  */
-import { encodeId, encodeUuid, messageIdRaw } from '../../core/ids.ts';
+import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, revealsDevice, type RowView } from '../../core/row.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ServerFrame } from '../../api/methods/contract.ts';

@@ -4,7 +4,8 @@
  * connections that use the same format. A batch combines the frames pending for one socket.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, messageIdRaw } from '../../core/ids.ts';
+import { encodeId } from '../../core/ids.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   ClientFrameSchema,

@@ -1,7 +1,8 @@
 /** Resolves an operator's reference to a message. A message id contains only the last part of its conversation's id. */
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { messageIdRaw, parseId, readMessageId, getSlot } from '../../core/ids.ts';
+import { parseId, readMessageId, getSlot } from '../../core/ids.ts';
+import { messageIdRaw } from '../../core/portable/id-format.ts';
 import type { Journal } from './contract.ts';
 import { scanConversations } from './scan-conversations.ts';
 

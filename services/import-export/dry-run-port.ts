@@ -2,13 +2,13 @@
  * A fake server for `parley import --dry-run`. It applies the same validation and limits as the real server, but does
  * not store anything. It reads what earlier imports stored from the real server, if one is running.
  */
+import { parseVote } from '../../core/portable/messages/poll-votes.ts';
 import { PINS_MAX } from '../../broker/conversation/pins.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { hex } from '../../core/bytes.ts';
 import { canonicalEmoji } from '../../core/portable/text/emoji-forms.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { parseVote } from '../../core/poll-shape.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';

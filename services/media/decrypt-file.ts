@@ -1,12 +1,13 @@
-/** Decrypts a file that its sender encrypted (clients/sdk/src/media/file-cipher.ts), using the key in its message. */
+/** Decrypts a file that its sender encrypted, using the key in its message. */
 import { createDecipheriv } from 'node:crypto';
 import { ParleyError, wrapError } from '../../core/errors.ts';
-
-const CHUNK_LOG2 = 20;
-export const TAG_BYTES = 16;
-export const ENCRYPTED_CHUNK_BYTES: number = 2 ** CHUNK_LOG2 + TAG_BYTES;
-const HEAD_BYTES = 9;
-const KEY_BYTES = 32;
+import {
+  buildChunkNonce,
+  ENCRYPTED_CHUNK_BYTES,
+  isSupportedFileKey,
+  KEY_HEAD_BYTES,
+  TAG_BYTES,
+} from '../../core/portable/media/encrypted-file.ts';
 
 export async function* decryptFile(
   sealed: AsyncIterable<Uint8Array>,
@@ -31,14 +32,11 @@ export function decryptChunk(
   key: Uint8Array,
   { number, isLast }: { readonly number: number; readonly isLast: boolean },
 ): Uint8Array {
-  if (key[0] !== 1 || key[1] !== CHUNK_LOG2 || key.length !== HEAD_BYTES + KEY_BYTES)
+  if (!isSupportedFileKey(key))
     throw new ParleyError('MEDIA_TYPE', 'a file uses an unsupported encryption format');
-  const nonce = Buffer.alloc(12);
-  nonce.set(key.subarray(2, HEAD_BYTES));
-  nonce.writeUInt32BE(number, HEAD_BYTES - 2);
-  nonce[11] = isLast ? 1 : 0;
-  const cipher = createDecipheriv('aes-256-gcm', key.subarray(HEAD_BYTES), nonce);
-  cipher.setAAD(key.subarray(0, HEAD_BYTES));
+  const nonce = buildChunkNonce(key, number, isLast);
+  const cipher = createDecipheriv('aes-256-gcm', key.subarray(KEY_HEAD_BYTES), nonce);
+  cipher.setAAD(key.subarray(0, KEY_HEAD_BYTES));
   try {
     // This throws if the chunk is too short to contain a tag.
     cipher.setAuthTag(chunk.subarray(-TAG_BYTES));

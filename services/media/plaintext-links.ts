@@ -4,12 +4,13 @@
  */
 import { hkdfSync } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
+import { TAG_BYTES, ENCRYPTED_CHUNK_BYTES } from '../../core/portable/media/encrypted-file.ts';
 import type { PlaintextChunk } from '../../api/routines/ports.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
-import { decryptChunk, ENCRYPTED_CHUNK_BYTES, TAG_BYTES } from './decrypt-file.ts';
+import { decryptChunk } from './decrypt-file.ts';
 import { toServedRef } from './file-names.ts';
 import type { MediaRow } from './media-tables.ts';
 import type { FileRef, FileStore } from './ports.ts';

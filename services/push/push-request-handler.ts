@@ -13,8 +13,8 @@ import {
   NOTIFICATION_DATA_MAX,
 } from '../../core/field-limits.ts';
 import { decodeId, decodeUuid, encodeId, encodeUuid, newRawId, parseId } from '../../core/ids.ts';
+import { countCodePoints } from '../../core/portable/text/text-cleanup.ts';
 import type { Caller } from '../accounts/identity/contract.ts';
-import { countCodePoints } from '../accounts/identity/text-rules.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { NoticeRequest } from './contract.ts';
 import { decryptNotice, encryptNotice } from './notice-text.ts';

@@ -1,4 +1,5 @@
 /** The sizes and counts at which a message, request or file takes another code path, and the test that crosses each. */
+import { CHUNK_BYTES, ENCRYPTED_CHUNK_BYTES } from '../../core/portable/media/encrypted-file.ts';
 import { PACED_COST_MIN } from '../../api/admission/work-budget.ts';
 import { INLINE_BYTES_MAX } from '../../api/codecs/server-methods.ts';
 import { TAIL_ROWS_MAX } from '../../api/routines/search-parts.ts';
@@ -19,10 +20,6 @@ import { LARGE_BYTES } from '../../broker/runtime/commands/command-arena.ts';
 import { MARK_ROWS_AT_ONCE } from '../../broker/runtime/commands/command-loader.ts';
 import { PAGE_BYTES_MAX, ROWS_AT_ONCE } from '../../broker/service/message-reads.ts';
 import { BATCH_CHARS_MAX } from '../../clients/sdk/dist/clients/sdk/src/connection/frame-batch.js';
-import {
-  CHUNK_BYTES,
-  ENCRYPTED_CHUNK_BYTES,
-} from '../../clients/sdk/dist/clients/sdk/src/media/file-cipher.js';
 import { POOL_BYTES } from '../../core/bytes.ts';
 import { LINK_WINDOW_BYTES } from '../../core/link.ts';
 import { SLAB_BYTES } from '../../core/record.ts';

@@ -1,7 +1,8 @@
 /** Runs in Hermes, and prints what it observed as JSON. */
+import { createFileKey } from '@parley/sdk/portable/media/encrypted-file';
 import './hermes-globals.ts';
 import { hashBytes } from '../../sdk/src/media/bytes.ts';
-import { createFileKey, FileCipher } from '../../sdk/src/media/file-cipher.ts';
+import { FileCipher } from '../../sdk/src/media/file-cipher.ts';
 import { TokenAccount } from '../../sdk/src/react-native.ts';
 import {
   ANA,

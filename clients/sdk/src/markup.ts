@@ -4,7 +4,8 @@ export { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './markup/emoji-syntax
 export { toInlineSegments, toPlainLine } from './markup/inline.ts';
 export { findLinks, type LinkFinder, toSafeHref } from './markup/links.ts';
 export { divideClusters } from '../../../core/portable/text/long-clusters.ts';
-export { foldName, MENTION_START, parseMarkup, toMarkup } from './markup/markup.ts';
+export { foldMention as foldName } from '../../../core/portable/messages/mention-names.ts';
+export { MENTION_START, parseMarkup, toMarkup } from './markup/markup.ts';
 export type { MentionResolver, ParsedMarkup } from './markup/markup.ts';
 export { LINE_MARKERS } from '../../../core/portable/markup/parser.ts';
 export type { Segment } from './markup/segments.ts';

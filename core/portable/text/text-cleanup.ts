@@ -84,3 +84,10 @@ export function truncate(text: string, max: number, ellipsis = ''): string {
   const end = findGraphemeStart(text, points.slice(0, max - ellipsis.length).join('').length);
   return ellipsis === '' ? text.slice(0, end) : text.slice(0, end).trimEnd() + ellipsis;
 }
+
+/** Length limits are measured in code points, not UTF-16 code units. */
+export function countCodePoints(text: string): number {
+  let count = 0;
+  for (const _ of text) count += 1;
+  return count;
+}

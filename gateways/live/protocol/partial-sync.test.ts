@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
-import {
-  directConversationRaw,
-  encodeId,
-  getSlot,
-  messageIdRaw,
-  newRawId,
-} from '../../../core/ids.ts';
+import { directConversationRaw, encodeId, getSlot, newRawId } from '../../../core/ids.ts';
+import { messageIdRaw } from '../../../core/portable/id-format.ts';
 import { joinIds, splitIds } from '../../../api/sync/changes.ts';
 import type { RoutineRequest } from '../../../api/routines/routine.ts';
 import { findVeto } from '../../../api/messages/send-veto.ts';

@@ -1,6 +1,7 @@
 /** Converts API resources to the plain API's columns, with snake_case names and RFC 3339 times. */
-import { decodeId, encodeId, messageIdRaw } from '../../../core/ids.ts';
+import { decodeId, encodeId } from '../../../core/ids.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
+import { messageIdRaw } from '../../../core/portable/id-format.ts';
 import type { ListedMedia } from '../../../api/routines/ports.ts';
 
 /** An API resource as JSON. An absent field has its default value. */

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../../core/errors.ts';
 import { PASSWORD_MIN } from '../../../core/field-limits.ts';
-import { countCodePoints } from './text-rules.ts';
+import { countCodePoints } from '../../../core/portable/text/text-cleanup.ts';
 
 interface PasswordContext {
   /** The request field to report in the error. */

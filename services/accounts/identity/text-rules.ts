@@ -14,6 +14,7 @@ import {
   isBlank,
   toSingleLine,
   normalizeLineEnds,
+  countCodePoints,
 } from '../../../core/portable/text/text-cleanup.ts';
 import { normalizeUnicode } from '../../../core/portable/text/normalize-unicode.ts';
 
@@ -103,12 +104,6 @@ export function checkUrl(text: unknown, field: string): string {
 /** Folds search text the same way that names are folded for operator searches. */
 export function foldName(text: string): string {
   return foldText(text).trim();
-}
-
-export function countCodePoints(text: string): number {
-  let count = 0;
-  for (const _ of text) count += 1;
-  return count;
 }
 
 function badTextError(field: string, message: string): ParleyError {

@@ -1,6 +1,7 @@
 /** Event IDs are derived from the event's content, so an event has the same ID every time it is delivered. */
 import { hash } from 'node:crypto';
-import { encodeId, messageIdRaw } from '../../../core/ids.ts';
+import { encodeId } from '../../../core/ids.ts';
+import { messageIdRaw } from '../../../core/portable/id-format.ts';
 
 /** Keyed by topic and type. There are only a few entries. */
 const typeTags = new Map<string, Uint8Array>();

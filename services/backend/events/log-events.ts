@@ -1,5 +1,5 @@
 /** Converts conversation rows and markers into events for the topics that are backed by the log. */
-import { encodeId, encodeUuid, messageIdRaw } from '../../../core/ids.ts';
+import { encodeId, encodeUuid } from '../../../core/ids.ts';
 import { isImportedName } from '../../../core/origin-time.ts';
 import { isZero } from '../../../core/bytes.ts';
 import {
@@ -11,6 +11,7 @@ import {
   type BodyKind,
 } from '../../../core/row.ts';
 import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { messageIdRaw } from '../../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type {
   LoggedAnswer,

@@ -1,7 +1,7 @@
 /** Merges an export's reactions and pin with those of a stored message. A change that a person made in Parley wins. */
+import { parseVote } from '../../../core/portable/messages/poll-votes.ts';
 import { REACTION_KINDS_MAX } from '../../../broker/conversation/reactions.ts';
 import { canonicalEmoji } from '../../../core/portable/text/emoji-forms.ts';
-import { parseVote } from '../../../core/poll-shape.ts';
 import type { Reaction } from '../message-rows.ts';
 import type { StoredChange, StoredMessage } from './stored-history.ts';
 

@@ -2,6 +2,7 @@
 import { prefixSender } from '../../../core/portable/i18n/catalog.ts';
 import { summarizeMessage } from '../../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
+import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
 import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
@@ -38,7 +39,7 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
     const entries = messages.map(({ sender, message, reminderText = '' }) => {
       const root =
         isThreadOnly(message) && (message.content?.message ?? message.content?.sealed)?.threadRoot;
-      const link = `${url}/#/c/${conversationId}${root ? `/t/${root}` : ''}/${message.sequence}`;
+      const link = `${url}/${formatConversationLink(conversationId, root || 0, message.sequence)}`;
       const text = includesText
         ? toLine(reminderText || buildExcerpt(message, recipient.language), TEXT_MAX)
         : '';

@@ -4,6 +4,7 @@ import { ROLE } from '../../../core/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
 import { toSingleLine, truncate } from '../../../core/portable/text/text-cleanup.ts';
+import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
 import type { Content } from '../../../api/methods/contract.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
@@ -58,7 +59,9 @@ export function buildReminder(
     sequence > 0
       ? 'Here is your reminder about a message.'
       : `A scheduled message could not be sent.${cause}`;
-  const link = publicUrl && `\n${publicUrl.replace(/\/$/, '')}/#/c/${conversationId}/${sequence}`;
+  const link =
+    publicUrl &&
+    `\n${publicUrl.replace(/\/$/, '')}/${formatConversationLink(conversationId, 0, sequence)}`;
   return getCodec(ContentSchema).fromJson({
     message: {
       text: {

@@ -24,11 +24,11 @@ import {
   useLayoutEffect,
   useState,
 } from 'react';
+import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
 import { useLayout } from '../ui/layout.ts';
 import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
-import { countCodePoints } from '../text/form-text.ts';
 import { describeError } from '../text/reason-text.ts';
 import { useStaging } from '../media/add-files.tsx';
 import type { StagedFiles } from '../media/staged-files.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { REASONS } from '@parley/sdk';
+import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
 import { isOnlyEmoji } from './emoji.ts';
-import { countCodePoints } from './form-text.ts';
 import { getReason, describeReason } from './reason-text.ts';
 import { ENGLISH } from '../i18n/english.ts';
 import { setLanguage } from '../i18n/strings.ts';

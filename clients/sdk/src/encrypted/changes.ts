@@ -3,6 +3,7 @@
  * device has to apply the changes. For each member and message, the newest row wins, so the result is the same even if
  * rows are reordered or duplicated.
  */
+import { parseVote, getVoteEmoji } from '../../../../core/portable/messages/poll-votes.ts';
 import type {
   Body,
   Message,
@@ -13,7 +14,7 @@ import type {
 } from '../protocol/contract.ts';
 import { applyControl, applyReaction } from '../log/message-merge.ts';
 import { canonicalEmoji } from '../../../../core/portable/text/emoji-forms.ts';
-import { findVotedOption, getVoteEmoji, parseVote, type Poll } from '../protocol/poll.ts';
+import { findVotedOption, type Poll } from '../protocol/poll.ts';
 
 type ReactionRows = readonly (readonly [emoji: string, row: number])[];
 
@@ -83,7 +84,7 @@ export function withChange(before: MemberChanges, row: ChangeRow): MemberChanges
 }
 
 function isFull(reactions: ReactionRows, emoji: string): boolean {
-  return parseVote(emoji) < 0 && reactions.length >= EMOJIS_MAX;
+  return parseVote(emoji) === 0 && reactions.length >= EMOJIS_MAX;
 }
 
 /**
@@ -95,11 +96,11 @@ function listAdded(reactions: ReactionRows, poll: Poll | undefined, isMine: bool
   const added = reactions.filter(([, row]) => row > 0);
   if (poll === undefined) return added;
   const votes = added.filter(([emoji]) => findVotedOption(poll, emoji) >= 0);
-  const counted = [...new Map(votes.map(([emoji, row]) => [parseVote(emoji), row]))]
+  const counted = [...new Map(votes.map(([emoji, row]) => [parseVote(emoji) - 1, row]))]
     .sort(([a], [b]) => a - b)
     .slice(0, poll.multiple === true ? undefined : 1)
     .map(([index, row]) => [getVoteEmoji(index), row] as const);
-  return [...added.filter(([emoji]) => parseVote(emoji) < 0), ...(isMine ? votes : counted)];
+  return [...added.filter(([emoji]) => parseVote(emoji) === 0), ...(isMine ? votes : counted)];
 }
 
 function withFirstReaction(held: MemberChanges, { sequence, body }: ChangeRow): MemberChanges {

@@ -3,13 +3,13 @@
  * into the shape that the rest of the code expects. Limits similar to the server's are enforced, and links that a
  * browser would execute are removed.
  */
+import { isNumberedInOrder } from '../../../../core/portable/messages/poll-votes.ts';
 import type { Attachment, Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
 import { REPORTED_SPANS_MAX } from './sealed-records.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
 import type { ThreadFields } from '../protocol/thread-contract.ts';
-import { parseVote } from '../protocol/poll.ts';
 
 /** A row that does not appear in the timeline. It looks like a control row with no target message. */
 export const NO_ROW: Body = { pin: { target: {} } };
@@ -165,13 +165,6 @@ function sanitizePoll({ poll, text }: Fields): Pick<TextMessage, 'poll'> {
     : {};
 }
 
-/** Users of clients without polls vote by the numbers in the text. */
-function isNumberedInOrder(body: string, options: readonly string[]): boolean {
-  return [...body.matchAll(/^[ \t]*([1-9]\ufe0f?\u20e3|🔟).*/gmu)].every(([line, keycap = '']) => {
-    const option = options[parseVote(keycap)];
-    return option !== undefined && line.includes(/.*/.exec(option)?.[0] ?? '');
-  });
-}
 
 function limitUnits(text: string, max: number): string {
   return text.slice(0, findGraphemeStart(text, max));

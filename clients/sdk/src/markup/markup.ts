@@ -5,6 +5,11 @@
  * Line prefixes (`# `, `> `, `- `, `1. `) are kept in the text, so that clients that do not support these entities still
  * display them.
  */
+import {
+  foldMention,
+  isNameBoundary,
+  MENTION_UNITS_MAX,
+} from '../../../../core/portable/messages/mention-names.ts';
 import type { Entity } from '../protocol/contract.ts';
 import { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './emoji-syntax.ts';
 import { EntityIndex } from './entity-index.ts';
@@ -42,11 +47,8 @@ const LINK = /(\\?)\[([^[\]]{1,1000})\]\((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\
  * because East Asian input methods produce it.
  */
 export const MENTION_START: RegExp = /(?<![\p{sc=Latn}\d_@])[@＠]/uy;
-const NAME_UNITS_MAX = 50;
 /** The average number of entities per character above which an edit starts from the plain text. */
 const OVERLAP_MAX = 8;
-/** Matches at positions in the middle of a word, where a name cannot end. */
-const NAME_CONTINUES = /[._-]*[\p{L}\p{N}]|\p{M}/uy;
 /**
  * A group mention stands alone if only spaces, sentence punctuation, emoji or formatting delimiters touch it. Paths and
  * expressions use ASCII, so any other punctuation or symbol separates, except for quotation marks and hyphens.
@@ -181,16 +183,17 @@ class EntityWriter implements Output {
   /** Matches the longest name that ends at a word boundary, so that `@Ana Ruiz` is a single mention. */
   #matchMention(line: string, at: number): Token | undefined {
     if (matchAt(MENTION_START, line, at) === undefined) return undefined;
-    for (let end = Math.min(line.length, at + 1 + NAME_UNITS_MAX); end > at + 1; end--) {
+    for (let end = Math.min(line.length, at + 1 + MENTION_UNITS_MAX); end > at + 1; end--) {
       if (!isNameBoundary(line, end)) continue;
-      const found = this.#find(foldName(line.slice(at + 1, end)));
+      const found = this.#find(foldMention(line.slice(at + 1, end)));
       if (found === undefined) continue;
       const { name = '', ...entity } = found;
       if (entity.type !== 'mention' && !isFreeStanding(line, { from: at, to: end }))
         return undefined;
       const nameEnd = at + 1 + name.length;
       const isFullName =
-        foldName(line.slice(at + 1, nameEnd)) === foldName(name) && isNameBoundary(line, nameEnd);
+        foldMention(line.slice(at + 1, nameEnd)) === foldMention(name) &&
+        isNameBoundary(line, nameEnd);
       const source = line.slice(at, isFullName ? Math.max(end, nameEnd) : end);
       return { length: source.length, write: () => this.within(entity, () => this.write(source)) };
     }
@@ -199,17 +202,6 @@ class EntityWriter implements Output {
       unknown && { length: 1, write: () => this.within(unknown, () => this.write(line.charAt(at))) }
     );
   }
-}
-
-/** Normalizes a name so that matching ignores case and character width. */
-export function foldName(name: string): string {
-  return name.normalize('NFKC').toLowerCase();
-}
-
-/** In languages written without spaces, a word such as a Japanese honorific or a Korean particle can directly follow a name. */
-function isNameBoundary(line: string, end: number): boolean {
-  const next = matchAt(NAME_CONTINUES, line, end)?.[0];
-  return next === undefined || (UNSPACED_SCRIPTS.test(next) && !/\p{M}/u.test(next));
 }
 
 /** Returns false for a part of a path, address or expression, such as `@all/core`, and inside quotation marks. */

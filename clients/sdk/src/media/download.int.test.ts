@@ -4,10 +4,11 @@ import { EventEmitter, once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
+import { createFileKey } from '../../../../core/portable/media/encrypted-file.ts';
 import type { Attachment } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { toBase64 } from './bytes.ts';
-import { countChunks, createFileKey, FileCipher } from './file-cipher.ts';
+import { countChunks, FileCipher } from './file-cipher.ts';
 import { type MediaFiles, mediaFiles } from './media-files.ts';
 
 const MIB = 1024 * 1024;

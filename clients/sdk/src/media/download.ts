@@ -1,9 +1,13 @@
 /** Downloads and decrypts a file in chunks. After a disconnect or a stall, it resumes at the first missing byte. */
+import {
+  CHUNK_BYTES,
+  ENCRYPTED_CHUNK_BYTES,
+} from '../../../../core/portable/media/encrypted-file.ts';
 import type { Attachment, ConversationId, Sequence } from '../protocol/contract.ts';
 import { ClientError, getReason, getRetryAfterMs, isPermanentError } from '../protocol/errors.ts';
 import { callServer } from '../protocol/server-calls.ts';
 import { concatBytes, fromBase64 } from './bytes.ts';
-import { CHUNK_BYTES, ENCRYPTED_CHUNK_BYTES, FileCipher, getEncryptedSize } from './file-cipher.ts';
+import { FileCipher, getEncryptedSize } from './file-cipher.ts';
 import type { MediaServer } from './media-interface.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;

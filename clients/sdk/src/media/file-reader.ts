@@ -1,6 +1,7 @@
 /** Reads ranges of a file as the server stores it, without loading the whole file. */
+import { ENCRYPTED_CHUNK_BYTES } from '../../../../core/portable/media/encrypted-file.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { ENCRYPTED_CHUNK_BYTES, type FileCipher } from './file-cipher.ts';
+import { type FileCipher } from './file-cipher.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 type ReadRange = (from: number, until: number) => Promise<Bytes>;

@@ -2,6 +2,10 @@
  * Uploads attachments part by part. Uploaded data is not resent after a disconnect or a reload, because a file is
  * always split, encrypted and identified the same way.
  */
+import {
+  ENCRYPTED_CHUNK_BYTES,
+  createFileKey,
+} from '../../../../core/portable/media/encrypted-file.ts';
 import type { Attachment } from '../protocol/contract.ts';
 import {
   ClientError,
@@ -25,12 +29,7 @@ import {
   WAIT_MS_MAX,
 } from './part-uploader.ts';
 import type { PartLink, PutPart } from './put-part.ts';
-import {
-  FileCipher,
-  createFileKey,
-  ENCRYPTED_CHUNK_BYTES,
-  getEncryptedSize,
-} from './file-cipher.ts';
+import { FileCipher, getEncryptedSize } from './file-cipher.ts';
 import { callServer } from '../protocol/server-calls.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;

@@ -3,10 +3,14 @@
  * about it.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { decodeId, ID_ALPHABET, ID_BYTES } from '../../../../core/portable/id-format.ts';
+import {
+  decodeId,
+  ID_ALPHABET,
+  ID_BYTES,
+  messageIdRaw,
+} from '../../../../core/portable/id-format.ts';
 import type { ConversationId, UserId } from './contract.ts';
 import { ClientError } from './errors.ts';
-import { writeTime } from './uuid.ts';
 
 export { decodeId };
 
@@ -73,18 +77,7 @@ export function buildMessageId(
 ): string {
   const conversation = decodeId('cnv', conversationId);
   if (conversation === undefined) throw new ClientError('BAD_ID', 'not a conversation id');
-  const raw = conversation.slice();
-  writeTime(raw, timeMs);
-  const high = Math.floor(sequence / 2 ** 28);
-  const low = sequence % 2 ** 28;
-  raw[6] = (high >>> 8) | 0x70;
-  // Assigning to a byte keeps only the low 8 bits.
-  raw[7] = high;
-  raw[8] = (low >>> 22) | 0x80;
-  raw[9] = low >>> 14;
-  raw[10] = low >>> 6;
-  raw[11] = (low << 2) | ((conversation[11] ?? 0) & 3);
-  return encodeId('msg', raw);
+  return encodeId('msg', messageIdRaw(timeMs, sequence, conversation));
 }
 
 function parseUuid(text: string): Uint8Array {

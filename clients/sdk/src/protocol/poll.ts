@@ -1,3 +1,5 @@
+import { parseVote } from '../../../../core/portable/messages/poll-votes.ts';
+
 /** A poll. Build the message with `createPoll`. */
 export interface Poll {
   /** At most 300 characters. */
@@ -7,18 +9,8 @@ export interface Poll {
   readonly multiple?: boolean;
 }
 
-/** Returns the reaction that votes for the option at this index. */
-export function getVoteEmoji(index: number): string {
-  return index === 9 ? '🔟' : `${index + 1}\ufe0f\u20e3`;
-}
-
-/** Returns the option index that a keycap emoji stands for, or -1. The variation selector is optional. */
-export function parseVote(emoji: string): number {
-  return emoji === '🔟' ? 9 : Number(/^(\d)\ufe0f?\u20e3$/.exec(emoji)?.[1] ?? 0) - 1;
-}
-
 /** Returns the index of the option that a reaction votes for, or -1. */
 export function findVotedOption(poll: Poll | undefined, emoji: string): number {
-  const index = parseVote(emoji);
+  const index = parseVote(emoji) - 1;
   return index < (poll?.options.length ?? 0) ? index : -1;
 }

@@ -1,11 +1,11 @@
 /** Writes downloads into the file cache, one chunk at a time. */
+import { CHUNK_BYTES } from '../../../../core/portable/media/encrypted-file.ts';
 import {
   type Download,
   downloadChunks,
   type OpenOptions,
   untilAborted,
 } from '../media/download.ts';
-import { CHUNK_BYTES } from '../media/file-cipher.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { fetchInRanges } from './fetch-in-ranges.ts';
 import type { CachedFile, FileCache } from './file-cache.ts';

@@ -1,8 +1,9 @@
 /** Polls. Votes are keycap reactions, so they work in encrypted conversations and from clients without polls. */
+import { getVoteEmoji } from '../../../../core/portable/messages/poll-votes.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { Content, MessageRow } from '../message-interface.ts';
 import type { Reactor, UserId } from '../protocol/contract.ts';
-import { findVotedOption, getVoteEmoji, type Poll } from '../protocol/poll.ts';
+import { findVotedOption, type Poll } from '../protocol/poll.ts';
 
 /** Returns the content to send. Its text lists the numbered options. */
 export function createPoll(poll: Poll): Content {

@@ -1,6 +1,5 @@
 /** Validates the sign-in form's values before they are sent, and maps server errors to form errors. */
 import { EMAIL, USERNAME } from '@parley/sdk/internal';
-import { countCodePoints } from '@parley/react/internal/text/form-text.ts';
 import {
   getInvalidField,
   getMetadata,
@@ -10,6 +9,7 @@ import {
   getReason,
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
+import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
 import { strings } from '../i18n/strings.ts';
 
 export interface SignInValues {

@@ -1,4 +1,5 @@
 /** Formats invitation links as CSV, with the same columns as `parley import --links`. */
+import { CSV_BOM, formatCsvLine } from '@parley/sdk/portable/text/csv';
 
 interface ClaimLink {
   readonly username: string;
@@ -7,19 +8,10 @@ interface ClaimLink {
   readonly code: string;
 }
 
-/** Without a byte order mark, Excel reads UTF-8 as the regional code page. */
-const HEADER = '\ufeffusername,name,link,email\r\n';
-/** Matches the prefixes that make a spreadsheet treat a cell as a formula. */
-const FORMULA = /^\s*[=+\-@\t\r]/;
-
 export function formatClaimCsv(links: readonly ClaimLink[], site: string): string {
   const lines = links.map(({ username, displayName = '', email = '', code }) => {
     const url = new URL(`/?${new URLSearchParams({ invite: code, username }).toString()}`, site);
-    return `${[username, displayName, url.href, email].map(escapeCell).join(',')}\r\n`;
+    return formatCsvLine([username, displayName, url.href, email]);
   });
-  return HEADER + lines.join('');
-}
-
-function escapeCell(text: string): string {
-  return `"${(FORMULA.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`;
+  return `${CSV_BOM}username,name,link,email\r\n${lines.join('')}`;
 }

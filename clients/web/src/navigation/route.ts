@@ -5,10 +5,13 @@
  */
 import type { Conversation } from '@parley/sdk';
 import { useSyncExternalStore } from 'react';
+import {
+  formatConversationLink,
+  parseConversationLink,
+} from '@parley/sdk/portable/messages/conversation-link';
 import { pushRoute } from './back-stack.ts';
 import { hasMinWidth, TWO_REGIONS_PX } from '../layout/use-min-width.ts';
 
-const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/t\/([1-9]\d{0,14}))?(?:\/(\d{1,15}))?$/;
 const PAGE =
   /^#\/(?:(unread|dms|threads|activity|later|channels|archive|search)|(search)\/(cnv_[0-9a-z]{26}))$/;
 const LIST = '#/';
@@ -29,7 +32,7 @@ function parsePage(hash: string): Page | undefined {
 }
 
 function parseConversationId(hash: string): string | undefined {
-  return CONVERSATION.exec(hash)?.[1];
+  return parseConversationLink(hash)?.conversationId;
 }
 
 function subscribe(fn: () => void): () => void {
@@ -52,10 +55,7 @@ export function useSearchRoute(): string | undefined {
 
 /** Returns the root of the open thread. */
 export function useThreadRoute(): number | undefined {
-  return useSyncExternalStore(
-    subscribe,
-    () => Number(CONVERSATION.exec(location.hash)?.[2]) || undefined,
-  );
+  return useSyncExternalStore(subscribe, () => parseConversationLink(location.hash)?.root);
 }
 
 /** Returns the message that the URL points to, or 0. */
@@ -63,17 +63,13 @@ export function useLinkedSequence(): number {
   return useSyncExternalStore(subscribe, () => Number(/\/(\d+)$/.exec(location.hash)?.[1] ?? 0));
 }
 
-function toHash(id: string, root?: number, sequence?: number): string {
-  return `#/c/${id}${root ? `/t/${root}` : ''}${sequence ? `/${sequence}` : ''}`;
-}
-
 /** Closes any open thread. If `sequence` is a thread reply, its thread opens. */
 export function openConversation(id: string, sequence?: number): void {
-  navigate(toHash(id, undefined, sequence));
+  navigate(formatConversationLink(id, undefined, sequence));
 }
 
 export function openThreadPanel(id: string, root: number, sequence?: number): void {
-  navigate(toHash(id, root, sequence));
+  navigate(formatConversationLink(id, root, sequence));
 }
 
 /** `chats` is the list itself. */
@@ -87,7 +83,7 @@ export function openSearch(conversationId: string | undefined): void {
 
 /** Opens the conversation in place of the current history entry. */
 export function replaceWithConversation(id: string): void {
-  replace(toHash(id));
+  replace(formatConversationLink(id));
 }
 
 /** Opens the page in place of the current history entry. */
@@ -116,9 +112,9 @@ export function watchLinks(
   go: (sequence: number) => void,
 ): () => void {
   const check = (): void => {
-    const sequence = Number(CONVERSATION.exec(location.hash)?.[3]);
-    if (!(sequence > 0) || location.hash !== toHash(id, threadRoot, sequence)) return;
-    replace(toHash(id, threadRoot));
+    const sequence = parseConversationLink(location.hash)?.target;
+    if (!sequence || location.hash !== formatConversationLink(id, threadRoot, sequence)) return;
+    replace(formatConversationLink(id, threadRoot));
     go(sequence);
   };
   check();
@@ -126,7 +122,7 @@ export function watchLinks(
 }
 
 export function getMessageLink(id: string, sequence: number): string {
-  return `${location.origin}/${toHash(id, undefined, sequence)}`;
+  return `${location.origin}/${formatConversationLink(id, undefined, sequence)}`;
 }
 
 export function closeConversation(): void {

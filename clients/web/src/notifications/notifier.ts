@@ -9,6 +9,7 @@ import {
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attention.ts';
+import { formatConversationLink } from '@parley/sdk/portable/messages/conversation-link';
 import { openConversation, useRoute } from '../navigation/route.ts';
 import { getTitle } from '@parley/react/internal/names/use-title.ts';
 import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
@@ -147,7 +148,7 @@ function toAlertSource(client: Client, alert: MessageAlert): AlertSource {
 }
 
 function isOnScreen({ conversationId, threadRoot }: MessageAlert): boolean {
-  const route = `#/c/${conversationId}/${threadRoot ? `t/${threadRoot}/` : ''}`;
+  const route = `${formatConversationLink(conversationId, threadRoot)}/`;
   if (!`${location.hash}/`.startsWith(route) || !isPageAttended()) return false;
   // In a narrow window, an open thread hides the conversation.
   const region = document.querySelector(threadRoot ? '.region-thread' : '.region-main');

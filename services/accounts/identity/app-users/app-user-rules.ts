@@ -4,10 +4,10 @@ import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import { APP_ROLE_PATTERN, KEY_LENGTH_MAX } from '../../../../core/field-limits.ts';
 import { decodeId, type UserId } from '../../../../core/ids.ts';
 import { DEFAULT_ROLE } from '../../../../core/permissions.ts';
+import { countCodePoints } from '../../../../core/portable/text/text-cleanup.ts';
 import type { Application } from '../../applications/contract.ts';
 import { parseUserId } from '../new-ids.ts';
 import type { AccountRow } from '../ports.ts';
-import { countCodePoints } from '../text-rules.ts';
 import type { AppUser } from './app-user-store.ts';
 
 export type ApplicationScope = Pick<Application, 'id' | 'isConfined' | 'staff'>;

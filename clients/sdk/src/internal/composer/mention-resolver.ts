@@ -1,8 +1,9 @@
 /** Resolves the names that follow an `@` to users. */
+import { foldMention } from '../../../../../core/portable/messages/mention-names.ts';
 import type { Client } from '../../client-interface.ts';
 import type { Conversation } from '../../conversation-interface.ts';
 import type { User } from '../../protocol/contract.ts';
-import { foldName, type MentionResolver, parseMarkup } from '../../markup.ts';
+import { type MentionResolver, parseMarkup } from '../../markup.ts';
 import { getGroupNames, getKnownMembers, GROUP_NAMES } from '../people/known-members.ts';
 import { getOutsiders } from '../people/outsiders.ts';
 import { getTypedName, hasGeneratedUsername } from '../people/typed-user.ts';
@@ -28,7 +29,7 @@ export function createMemberResolver(
 ): MentionResolver {
   const byName = new Map<string | undefined, User | undefined>();
   for (const user of members) {
-    const name = foldName(getTypedName(user));
+    const name = foldMention(getTypedName(user));
     byName.set(name, byName.has(name) ? undefined : user);
   }
   for (const user of others) if (!byName.has(user.username)) byName.set(user.username, user);

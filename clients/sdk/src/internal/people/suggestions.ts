@@ -1,10 +1,10 @@
 /** Searches for what the composer suggests. */
+import { foldMention } from '../../../../../core/portable/messages/mention-names.ts';
 import type { Client } from '../../client-interface.ts';
 import type { Conversation } from '../../conversation-interface.ts';
 import type { User } from '../../protocol/contract.ts';
 import { type MemberQuery, searchMembers } from '../../workspace/member-search.ts';
 import type { UserGroup } from '../../people/user-groups.ts';
-import { foldName } from '../../markup.ts';
 import { getReason } from '../../protocol/errors.ts';
 import { getTypedName, hasGeneratedUsername } from './typed-user.ts';
 import { foundMembers, getGroupNames, getKnownMembers, isLargeGroup } from './known-members.ts';
@@ -84,8 +84,8 @@ export function suggest(
   begun: string,
   userGroups: readonly UserGroup[],
 ): (User | UserGroup | string)[] {
-  const wanted = foldName(begun);
-  const fits = (text: string): boolean => foldName(text).startsWith(wanted);
+  const wanted = foldMention(begun);
+  const fits = (text: string): boolean => foldMention(text).startsWith(wanted);
   const match = (users: readonly User[]): User[] =>
     users
       .filter(({ userId, username }) => userId !== client.me.get().userId && username !== undefined)

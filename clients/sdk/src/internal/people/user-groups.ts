@@ -1,10 +1,11 @@
 /** The user groups that the composer can suggest and mention. */
+import { foldMention } from '../../../../../core/portable/messages/mention-names.ts';
 import type { Client } from '../../client-interface.ts';
 import type { Text } from '../../protocol/contract.ts';
 import { listUserGroups, type UserGroup } from '../../people/user-groups.ts';
 import { useClient, useMe, useStore } from '../../react.ts';
 import { useEffect, useState } from 'react';
-import { foldName, type MentionResolver } from '../../markup.ts';
+import { type MentionResolver } from '../../markup.ts';
 
 const MAX_AGE_MS = 300_000;
 const SUGGESTING_MAX_AGE_MS = 5_000;
@@ -45,7 +46,7 @@ export function createUserGroupResolver(
   const ids = new Map(groups.map(({ handle, userGroupId }) => [handle, userGroupId]));
   for (const { userGroupId, offset = 0, length = 0 } of edited?.entities ?? [])
     if (edited && userGroupId)
-      ids.set(foldName(edited.body.slice(offset + 1, offset + length)), userGroupId);
+      ids.set(foldMention(edited.body.slice(offset + 1, offset + length)), userGroupId);
   return (name) => {
     const userGroupId = ids.get(name);
     return userGroupId === undefined ? undefined : { type: 'mention_group', userGroupId };
