@@ -1,4 +1,5 @@
 /** Validates a message's references: files, links and link previews. */
+import { isScriptUrl } from '../../core/portable/messages/script-url.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';
 import type { Content } from '../methods/contract.ts';
 import { checkFields } from '../validation/field-rule.ts';
@@ -8,15 +9,9 @@ import { checkText } from '../validation/text-rules.ts';
 
 type TextMessage = NonNullable<Content['message']>;
 
-/** URLs that a browser would run as a script, or render as a page authored by the sender. */
-const SCRIPT_URL = /^(javascript|vbscript|data|blob):/i;
-/** Browsers ignore these characters anywhere in a URL scheme. */
-const UNSEEN_IN_URL = /[\s\p{Cc}]+/gu;
-
 export function checkLink(url: string, field: string): void {
   checkText(url, { field, max: limits.URL_CODE_POINTS_MAX });
-  if (SCRIPT_URL.test(url.replace(UNSEEN_IN_URL, '')))
-    throw badField(field, 'is not a link to a web page');
+  if (isScriptUrl(url)) throw badField(field, 'is not a link to a web page');
 }
 
 export function checkLinkPreview(card: NonNullable<TextMessage['card']>, field: string): void {

@@ -1,5 +1,6 @@
 /** Converts the content of a sent or scheduled message to the protocol's form. */
 import { joinLines, splitText, TextWriter } from '../../core/portable/markup/text-writer.ts';
+import { isScriptUrl } from '../../core/portable/messages/script-url.ts';
 import * as limits from '../../api/validation/limits.ts';
 import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/validation/content-rules.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
@@ -37,7 +38,6 @@ const FILES_MAX = limits.ATTACHMENTS_MAX;
 /** Room for the fields that a row adds to the content, such as its origin. */
 const ADDED_BYTES_MAX = 600;
 const FORMATS: ReadonlySet<string> = new Set(CONTENT_RULES.Entity['type']?.enum);
-const SCRIPT_URL = /^\s*(javascript|vbscript|data|blob):/i;
 
 /** Resolves the keys in the entities, and those of `others`. */
 export async function resolveKeys(
@@ -156,7 +156,7 @@ function hasAllowedLength(body: string): boolean {
 /** The server rejects the whole message if a single entity is invalid. */
 function isValidEntity({ type, url = '' }: SourceEntity): boolean {
   if (type !== 'link') return FORMATS.has(type) && url === '';
-  return url.trim() !== '' && url.length <= limits.URL_CODE_POINTS_MAX && !SCRIPT_URL.test(url);
+  return url.trim() !== '' && url.length <= limits.URL_CODE_POINTS_MAX && !isScriptUrl(url);
 }
 
 function normalizeLanguage({ language: given = '', ...entity }: SourceEntity): SourceEntity {

@@ -4,6 +4,7 @@
  * browser would execute are removed.
  */
 import { isNumberedInOrder } from '../../../../core/portable/messages/poll-votes.ts';
+import { isScriptUrl } from '../../../../core/portable/messages/script-url.ts';
 import type { Attachment, Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
@@ -49,9 +50,6 @@ const NAME_UNITS_MAX = 200;
 const DESCRIPTION_UNITS_MAX = 1_000;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3}=?)?$/;
 const PAGE = /^https?:\/\/[^\s\p{Cc}]+$/iu;
-const SCRIPT_URL = /^(javascript|vbscript|data|blob):/i;
-/** Browsers ignore these characters anywhere in a URL scheme. */
-const UNSEEN_IN_URL = /[\s\p{Cc}]+/gu;
 
 interface Expiry {
   readonly expireAfterMs?: number;
@@ -239,8 +237,7 @@ function sanitizeText(written: string, entities: unknown): NonNullable<TextMessa
       return ++groups > GROUP_MENTIONS_MAX ? [] : sanitizeGroupMention(each, { offset, length });
     const { conversationId = '' } = entity as { conversationId?: string };
     if (entity.type === 'channel' && !isId('cnv', conversationId)) return [];
-    const isScript = SCRIPT_URL.test((entity.url ?? '').replace(UNSEEN_IN_URL, ''));
-    return isScript ? [] : [{ ...entity, type: entity.type }];
+    return isScriptUrl(entity.url ?? '') ? [] : [{ ...entity, type: entity.type }];
   });
   return kept.length === 0 ? { body } : { body, entities: kept };
 }
