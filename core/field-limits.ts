@@ -2,14 +2,16 @@
  * The limits, patterns and allowed values of request fields that services validate. They are defined here because the
  * gateways publish them in the OpenAPI document.
  */
+export {
+  PASSWORD_MAX,
+  PASSWORD_MIN,
+  PROFILE_TEXT_MAX,
+  REPORT_TEXT_MAX,
+  USERNAME_PATTERN,
+} from './portable/limits.ts';
 
-export const USERNAME_PATTERN: RegExp = /^[a-z0-9._-]{3,50}$/;
-export const PASSWORD_MIN = 8;
-export const PASSWORD_MAX = 128;
-export const PROFILE_TEXT_MAX = 100;
 export const PICTURE_URL_MAX = 2000;
 export const PICTURE_URL_PATTERN: RegExp = /^(https?:\/\/[^\s/]\S*|\/([^\s/]\S*)?)?$/;
-export const REPORT_TEXT_MAX = 1000;
 export const USER_IDS_MAX = 200;
 export const STATUSES = ['online', 'away', 'busy', 'invisible'] as const;
 export const READS_PRIVACY = ['all', 'none'] as const;

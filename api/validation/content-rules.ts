@@ -1,6 +1,11 @@
 /** The field rules of message content. content.ts applies them, and checks the rules that involve several fields. */
 import { FILE_NAME_CODE_POINTS_MAX } from '../../core/file-name.ts';
 import { CARD_TYPES } from '../../core/markup/card-types.ts';
+import {
+  POLL_QUESTION_MAX,
+  POLL_OPTIONS_MAX,
+  POLL_OPTION_MAX,
+} from '../../core/portable/limits.ts';
 import type { FieldRule, MessageRules } from './field-rule.ts';
 import * as limits from './limits.ts';
 
@@ -112,8 +117,8 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
     description: { maxText: limits.DESCRIPTION_CODE_POINTS_MAX },
   },
   Poll: {
-    question: { required: true, maxText: 300 },
-    options: { required: true, maxItems: 10, maxText: 100 },
+    question: { required: true, maxText: POLL_QUESTION_MAX },
+    options: { required: true, maxItems: POLL_OPTIONS_MAX, maxText: POLL_OPTION_MAX },
   },
   Origin: { timeMs: { required: true, minimum: 1 }, sender: NAME },
   ButtonRow: { buttons: { required: true, maxItems: 5 } },

@@ -1,14 +1,21 @@
 /** The live protocol's limits, and the token bucket that rate-limits a connection's frames. */
+import { ATTACHMENTS_MAX } from '../../core/portable/limits.ts';
 import type { SpamSettings } from './spam-limits.ts';
+
+export {
+  ATTACHMENTS_MAX,
+  BODY_CODE_POINTS_MAX,
+  DESCRIPTION_CODE_POINTS_MAX,
+  GROUP_MENTIONS_MAX,
+  NAME_CODE_POINTS_MAX,
+  THUMBNAIL_BYTES_MAX,
+  TOPIC_CODE_POINTS_MAX,
+} from '../../core/portable/limits.ts';
 
 export const FRAME_BYTES_MAX: number = 256 * 1024;
 export const CONTENT_BYTES_MAX: number = 64 * 1024;
 /** The maximum size of a commit that changes an encrypted conversation's keys. Such a commit includes data for every member. */
 export const COMMIT_BYTES_MAX: number = 128 * 1024;
-export const BODY_CODE_POINTS_MAX = 8000;
-export const NAME_CODE_POINTS_MAX = 100;
-export const TOPIC_CODE_POINTS_MAX = 250;
-export const DESCRIPTION_CODE_POINTS_MAX = 500;
 /** The minimum and maximum retention period for a conversation. */
 export const RETENTION_MS_MIN: number = 3_600_000;
 export const RETENTION_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
@@ -20,14 +27,11 @@ export const URL_CODE_POINTS_MAX = 2048;
 export const LINK_TITLE_CODE_POINTS_MAX = 300;
 export const EMOJI_CODE_POINTS_MAX = 32;
 export const EXPIRE_AFTER_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
-export const ATTACHMENTS_MAX = 10;
 /** The same number of files that an unencrypted message can reference: its attachments, their thumbnails and its link preview image. */
 export const ENCRYPTED_MEDIA_MAX: number = 2 * ATTACHMENTS_MAX + 1;
-export const THUMBNAIL_BYTES_MAX: number = 256 * 1024;
 export const PREVIEW_BYTES_MAX = 4096;
 export const CUSTOM_BYTES_MAX: number = 16 * 1024;
 export const MENTIONS_MAX = 500;
-export const GROUP_MENTIONS_MAX = 10;
 export const MEMBERS_REQUEST_MAX = 10_000;
 /** The maximum number of new members to look up without first checking with the store that the group has room for them. */
 export const MEMBERS_UNCHECKED_MAX = 50;

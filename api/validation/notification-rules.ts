@@ -1,4 +1,5 @@
 /** The rules for requests of the Notifications service. */
+import { KEYWORDS_MAX, KEYWORD_LENGTH_MAX } from '../../core/portable/limits.ts';
 import type { MessageRules } from './field-rule.ts';
 import { NOTIFY_LEVELS } from './limits.ts';
 
@@ -18,7 +19,7 @@ export const NOTIFICATION_RULES: Readonly<Record<NotificationRequest, MessageRul
     snoozeUntilMs: NUMBER,
     activityReadTimeMs: NUMBER,
   },
-  KeywordList: { words: { maxItems: 50, maxLength: 50 } },
+  KeywordList: { words: { maxItems: KEYWORDS_MAX, maxLength: KEYWORD_LENGTH_MAX } },
   QuietDayList: { days: { maxItems: 7 } },
   ListActivityRequest: { conversationId: { id: 'cnv' }, ifChangedAfter: NUMBER },
 };

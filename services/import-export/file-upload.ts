@@ -1,4 +1,5 @@
 /** Uploads a single attachment from an export. */
+import { THUMBNAIL_TYPE } from '../../core/portable/limits.ts';
 import { THUMBNAIL_BYTES_MAX } from '../../api/validation/limits.ts';
 import { freeBytes } from '../../core/bytes.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -43,7 +44,6 @@ export type UploadResult =
   | UploadedFile
   | { readonly file: SourceFile; readonly problem: string; readonly isExpected?: boolean };
 
-const THUMBNAIL_TYPE = /^image\/(jpeg|png|webp)$/;
 const MIME_TYPE = /^[a-z]+\/[a-z0-9][a-z0-9.+_-]{0,79}$/;
 export const NOT_FETCHED = 'that the export only links to';
 const TOO_LARGE = 'that are larger than PARLEY_MEDIA_FILE_BYTES_MAX';

@@ -3,6 +3,7 @@ import { useHasFeature } from '@parley/sdk/internal';
 import { useClient, useInfo, useMe, useStore, useTimeline } from '@parley/sdk/react';
 import { useRef, useState } from 'react';
 import { View } from 'react-native';
+import { REPORT_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { useName } from '../account/avatar.tsx';
 import { summarizeRow } from '../chat/content.ts';
 import { strings } from '../i18n/strings.ts';
@@ -12,8 +13,6 @@ import { useAction } from '../ui/errors.ts';
 import { SwitchRow } from '../ui/rows.tsx';
 import { ErrorText, Form, Header, Note, Screen, Spinner } from '../ui/screen.tsx';
 import { showToast } from '../ui/toast.tsx';
-
-const TEXT_MAX = 1_000;
 
 export function ReportScreen({ navigation, route }: ScreenProps<'report'>) {
   const { userId, message } = route.params;
@@ -92,7 +91,7 @@ function ReportForm({ userId, quote, note, report }: ReportFormProps) {
         multiline
         autoCorrect
         autoCapitalize="sentences"
-        maxLength={TEXT_MAX}
+        maxLength={REPORT_TEXT_MAX}
         value={text}
         onChangeText={setText}
       />

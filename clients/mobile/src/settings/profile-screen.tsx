@@ -3,6 +3,7 @@ import { useHasFeature } from '@parley/sdk/internal';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useState } from 'react';
 import { type TextInputProps, View } from 'react-native';
+import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { Avatar, getName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeSignInError } from '../joining/sign-in-errors.ts';
@@ -35,7 +36,7 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
   const field = (name: Name, label: string, more: TextInputProps & { note?: string }) => (
     <Field
       label={label}
-      maxLength={100}
+      maxLength={PROFILE_TEXT_MAX}
       value={typed[name] ?? me[name] ?? ''}
       onChangeText={(text) => setTyped((now) => ({ ...now, [name]: text }))}
       {...more}

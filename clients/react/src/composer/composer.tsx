@@ -25,6 +25,7 @@ import {
   useState,
 } from 'react';
 import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
+import { BODY_CODE_POINTS_MAX, ATTACHMENTS_MAX } from '@parley/sdk/portable/limits';
 import { useLayout } from '../ui/layout.ts';
 import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
@@ -74,11 +75,7 @@ interface ComposerProps {
   readonly onLeave: () => void;
 }
 
-/** The maximum number of code points that the server allows in a message. */
-const BODY_MAX = 8_000;
 const NEARLY_FULL = 7_500;
-/** The maximum number of files that the server allows in a message. */
-const FILES_MAX = 10;
 
 const CommandPrompt = lazyScreen(async () => (await import('./command-prompt.tsx')).CommandPrompt);
 const useAssistant = lazyModule(() => import('../assistant/assistant-bar.tsx'));
@@ -310,14 +307,17 @@ function submitDraft(
     if (draft.editOf === undefined) {
       const files = staged.take();
       const options = replyTo === undefined ? {} : { replyTo };
-      const sent = conversation.send(content, { ...options, files: files.slice(0, FILES_MAX) });
+      const sent = conversation.send(content, {
+        ...options,
+        files: files.slice(0, ATTACHMENTS_MAX),
+      });
       rememberWritten(sent.key, text);
       if (fetchMissing) void attachLinkCard(client, sent, fetchMissing);
-      for (let at = FILES_MAX; at < files.length; at += FILES_MAX)
+      for (let at = ATTACHMENTS_MAX; at < files.length; at += ATTACHMENTS_MAX)
         conversation.send(
           {},
           {
-            files: files.slice(at, at + FILES_MAX),
+            files: files.slice(at, at + ATTACHMENTS_MAX),
           },
         );
       props.onSent();
@@ -373,8 +373,8 @@ function LengthCounter({ draft }: { draft: Draft }): ReactNode {
   if (text.length <= NEARLY_FULL) return null;
   const count = countCodePoints(text);
   return (
-    <p className={count > BODY_MAX ? 'error' : 'note'} role="status">
-      {strings.length(count, BODY_MAX)}
+    <p className={count > BODY_CODE_POINTS_MAX ? 'error' : 'note'} role="status">
+      {strings.length(count, BODY_CODE_POINTS_MAX)}
       {!isDraftKept(draft) && ` ${strings.tooLongToKeep}`}
     </p>
   );
@@ -387,7 +387,10 @@ function findRow(timeline: Timeline, key: string | undefined): MessageRow | unde
 }
 
 function isSendableText(text: string): boolean {
-  return hasVisibleText(text) && (text.length <= BODY_MAX || countCodePoints(text) <= BODY_MAX);
+  return (
+    hasVisibleText(text) &&
+    (text.length <= BODY_CODE_POINTS_MAX || countCodePoints(text) <= BODY_CODE_POINTS_MAX)
+  );
 }
 
 function getDisabledReason(info: Info): string | undefined {

@@ -1,5 +1,6 @@
 /** Reports a user or message to the server's operators. */
 import { type ReactNode, useId } from 'react';
+import { REPORT_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { Sheet } from '../ui/sheet.tsx';
 import { useToast } from '../ui/toasts.tsx';
 import { readField } from '../text/form-text.ts';
@@ -13,8 +14,6 @@ export interface ReportSheetProps {
   readonly isSealed?: boolean;
   readonly onClose: () => void;
 }
-
-const TEXT_MAX = 1_000;
 
 export function ReportSheet({ report, isSealed, onClose }: ReportSheetProps): ReactNode {
   const id = useId();
@@ -36,7 +35,7 @@ export function ReportSheet({ report, isSealed, onClose }: ReportSheetProps): Re
             name="text"
             rows={3}
             dir="auto"
-            maxLength={TEXT_MAX}
+            maxLength={REPORT_TEXT_MAX}
             required
             data-focus
             aria-describedby={`${id}-note`}

@@ -8,6 +8,7 @@ import {
   computeVisibleSize,
   type Size,
 } from '@parley/sdk/internal';
+import { THUMBNAIL_BYTES_MAX } from '@parley/sdk/portable/limits';
 
 export interface DownscaledImage extends Size, Pick<OutgoingFile, 'thumbnail'> {
   /** Undefined if redrawing the image would drop animation frames or make text illegible. */
@@ -18,8 +19,6 @@ export interface DownscaledImage extends Size, Pick<OutgoingFile, 'thumbnail'> {
 const QUALITY = 0.82;
 /** Six thumbnails load in about five seconds at 400 kbit/s. An image that is this small needs no thumbnail. */
 const THUMBNAIL_BYTES = 36_000;
-/** The server's limit. Only a transparent image from a browser without WebP can come close to it. */
-const THUMBNAIL_BYTES_MAX = 256 * 1024;
 /** The first of these that fits `THUMBNAIL_BYTES` is used. */
 const THUMBNAIL_STEPS = [
   { shrink: 1, quality: 0.8 },
@@ -58,6 +57,7 @@ async function createThumbnail(
   for (const { shrink, quality } of THUMBNAIL_STEPS) {
     const size = computeThumbnailSize(visible, shrink);
     const blob = await redraw(bitmap, size, quality, visible);
+    // Only a transparent image from a browser without WebP can come close to the server's limit.
     if (blob.size < Math.min(sentBytes, THUMBNAIL_BYTES_MAX)) smallest = { blob, ...size };
     if (blob.size <= THUMBNAIL_BYTES) break;
   }

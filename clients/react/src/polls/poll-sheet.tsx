@@ -1,6 +1,7 @@
 /** The dialog that creates a poll. */
 import { type Conversation, createPoll } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
+import { POLL_OPTIONS_MAX, POLL_QUESTION_MAX, POLL_OPTION_MAX } from '@parley/sdk/portable/limits';
 import { Sheet, FooterButton } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { hasVisibleText, cleanField } from '../text/clean-text.ts';
@@ -10,8 +11,6 @@ interface PollSheetProps {
   readonly onSent: () => void;
   readonly onClose: () => void;
 }
-
-const OPTIONS_MAX = 10;
 
 export function PollSheet({ conversation, onSent, onClose }: PollSheetProps): ReactNode {
   const text = strings.poll;
@@ -47,7 +46,7 @@ export function PollSheet({ conversation, onSent, onClose }: PollSheetProps): Re
             className="input"
             dir="auto"
             data-focus
-            maxLength={300}
+            maxLength={POLL_QUESTION_MAX}
             value={question}
             onChange={(e) => setQuestion(cleanField(e.target))}
           />
@@ -79,7 +78,7 @@ function OptionFields({
 }): ReactNode {
   const change = (index: number, value: string): void => {
     const next = fields.with(index, value);
-    onChange(next.at(-1) !== '' && next.length < OPTIONS_MAX ? [...next, ''] : next);
+    onChange(next.at(-1) !== '' && next.length < POLL_OPTIONS_MAX ? [...next, ''] : next);
   };
   return (
     <div className="field">
@@ -88,7 +87,7 @@ function OptionFields({
           key={index}
           className="input"
           dir="auto"
-          maxLength={100}
+          maxLength={POLL_OPTION_MAX}
           aria-label={strings.poll.option(index + 1)}
           placeholder={strings.poll.option(index + 1)}
           value={value}

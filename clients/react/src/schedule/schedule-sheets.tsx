@@ -13,6 +13,7 @@ import {
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useMemo, useRef, useState } from 'react';
+import { ATTACHMENTS_MAX } from '@parley/sdk/portable/limits';
 import { Sheet } from '../ui/sheet.tsx';
 import { useKnownMembers } from '@parley/sdk/internal';
 import { parseDraft } from '../markup/parse-draft.ts';
@@ -27,8 +28,6 @@ export interface SheetProps {
   readonly conversation: Conversation;
   readonly onClose: () => void;
 }
-
-const FILES_MAX = 10;
 
 /** Creates one item. After a lost response, a retry returns the first item, so it also applies the user's changes. */
 export function useSaveScheduled(): (request: ScheduleRequest) => Promise<void> {
@@ -89,7 +88,7 @@ export function ScheduleSheet({
     broadcast?.set(false);
   };
   const getMissing = (): string | undefined => {
-    if (files.length > FILES_MAX) return text.tooManyFiles;
+    if (files.length > ATTACHMENTS_MAX) return text.tooManyFiles;
     if (files.some(({ ready }) => ready === undefined)) return strings.loading;
     return hasText || files.length > 0 ? undefined : text.needsText;
   };

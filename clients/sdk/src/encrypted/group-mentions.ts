@@ -1,11 +1,11 @@
 /** Resolves the group mentions of an encrypted message by the rules that the server applies to plaintext. */
+import { GROUP_MENTIONS_MAX } from '../../../../core/portable/limits.ts';
 import type { Content } from '../message-interface.ts';
 import type { Body, ConversationId, Entity, UserId } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { listUserGroups, type UserGroup } from '../people/user-groups.ts';
 import { findMessage } from './edit-lifetime.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
-import { GROUP_MENTIONS_MAX } from './sanitize-content.ts';
 
 interface MembersPage {
   readonly members?: readonly { readonly userId: UserId }[];

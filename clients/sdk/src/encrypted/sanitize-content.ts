@@ -5,6 +5,15 @@
  */
 import { isNumberedInOrder } from '../../../../core/portable/messages/poll-votes.ts';
 import { isScriptUrl } from '../../../../core/portable/messages/script-url.ts';
+import {
+  ATTACHMENTS_MAX,
+  GROUP_MENTIONS_MAX,
+  POLL_OPTIONS_MAX,
+  BODY_CODE_POINTS_MAX,
+  POLL_QUESTION_MAX,
+  NAME_CODE_POINTS_MAX,
+  DESCRIPTION_CODE_POINTS_MAX,
+} from '../../../../core/portable/limits.ts';
 import type { Attachment, Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
@@ -37,17 +46,14 @@ const ENTITY = {
   userId: 'text',
   url: 'text',
 } as const;
-const ATTACHMENTS_MAX = 10;
 const ENTITIES_MAX = 8_000;
-export const GROUP_MENTIONS_MAX = 10;
 const GROUP_USERS_MAX = 500;
-/** In UTF-16 code units, enough for 8,000 characters. */
-const BODY_UNITS_MAX = 16_000;
+/** A code point takes up to two UTF-16 code units. */
+const BODY_UNITS_MAX = 2 * BODY_CODE_POINTS_MAX;
 const EMOJI_UNITS_MAX = 64;
-const POLL_OPTIONS_MAX = 10;
-const POLL_TEXT_UNITS_MAX = 600;
-const NAME_UNITS_MAX = 200;
-const DESCRIPTION_UNITS_MAX = 1_000;
+const POLL_TEXT_UNITS_MAX = 2 * POLL_QUESTION_MAX;
+const NAME_UNITS_MAX = 2 * NAME_CODE_POINTS_MAX;
+const DESCRIPTION_UNITS_MAX = 2 * DESCRIPTION_CODE_POINTS_MAX;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3}=?)?$/;
 const PAGE = /^https?:\/\/[^\s\p{Cc}]+$/iu;
 
@@ -162,7 +168,6 @@ function sanitizePoll({ poll, text }: Fields): Pick<TextMessage, 'poll'> {
     ? { poll: { question, options, multiple: multiple === true } }
     : {};
 }
-
 
 function limitUnits(text: string, max: number): string {
   return text.slice(0, findGraphemeStart(text, max));

@@ -1,12 +1,11 @@
 /** Chooses the file that represents a photo until it is opened, and limits what a sender can make readers download. */
+import { THUMBNAIL_TYPE, THUMBNAIL_BYTES_MAX } from '../../../../core/portable/limits.ts';
 import type { Attachment } from '../protocol/contract.ts';
 import { getReason } from '../protocol/errors.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
 
-const THUMBNAIL_BYTES_MAX: number = 256 * 1024;
 /** The largest photo that is downloaded in place of a thumbnail. */
 const INLINE_BYTES_MAX: number = 5 * 1024 * 1024;
-const THUMBNAIL_TYPE = /^image\/(jpeg|png|webp)$/;
 /** A thumbnail is unknown if an older client or server handled its message without referencing it. */
 const UNUSABLE: ReadonlySet<Reason> = new Set<Reason>([
   'MEDIA_UNKNOWN',

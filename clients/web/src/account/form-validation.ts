@@ -10,6 +10,7 @@ import {
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
 import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
+import { PASSWORD_MIN, PASSWORD_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 
 export interface SignInValues {
@@ -28,9 +29,6 @@ export interface FormError {
   readonly field?: 'username' | 'password' | 'inviteCode' | 'email';
   readonly text: string;
 }
-
-const PASSWORD_MIN = 8;
-const PASSWORD_MAX = 128;
 
 export function validateForm({
   mode,

@@ -1,6 +1,7 @@
 /** The group invite page for signed-out users. They can join with an account or, if the link allows it, as a guest. */
 import type { InvitePreview, User } from '@parley/sdk';
 import { type ReactNode, useEffect, useId, useState } from 'react';
+import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { getInvitedGroupId } from '@parley/sdk/internal';
@@ -131,7 +132,7 @@ function GuestForm({ form, code, onJoined }: InvitePageProps): ReactNode {
           name="displayName"
           autoComplete="name"
           dir="auto"
-          maxLength={100}
+          maxLength={PROFILE_TEXT_MAX}
           required
           autoFocus
           aria-describedby={`${id}-note`}

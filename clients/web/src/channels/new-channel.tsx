@@ -5,6 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
+import { NAME_CODE_POINTS_MAX, TOPIC_CODE_POINTS_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
@@ -42,7 +43,7 @@ export function NewChannel(props: NewChannelProps): ReactNode {
             data-focus
             autoComplete="off"
             autoCapitalize="none"
-            maxLength={100}
+            maxLength={NAME_CODE_POINTS_MAX}
             defaultValue={props.name}
           />
           <ErrorMessage text={problem} />
@@ -81,7 +82,7 @@ export function TopicField({ topic }: { readonly topic?: string }): ReactNode {
         name="topic"
         dir="auto"
         autoComplete="off"
-        maxLength={250}
+        maxLength={TOPIC_CODE_POINTS_MAX}
         defaultValue={topic}
         data-focus={topic === undefined ? undefined : true}
       />

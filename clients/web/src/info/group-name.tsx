@@ -4,14 +4,13 @@ import { useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
+import { NAME_CODE_POINTS_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 import { canManage } from '@parley/sdk/internal';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { isImeKey } from '@parley/react/internal/ui/ime.ts';
-
-const NAME_MAX = 100;
 
 export function GroupName({ conversation }: { conversation: Conversation }): ReactNode {
   const labels = useGroupLabels(conversation);
@@ -40,7 +39,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
         dir="auto"
         autoFocus
         aria-label={labels.name}
-        maxLength={NAME_MAX}
+        maxLength={NAME_CODE_POINTS_MAX}
         defaultValue={info.name}
         onKeyDown={(e) => {
           if (e.key !== 'Escape' || isImeKey(e.nativeEvent)) return;

@@ -10,6 +10,7 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
+import { DESCRIPTION_CODE_POINTS_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 
@@ -17,8 +18,6 @@ interface GroupSettingsProps {
   readonly conversation: Conversation;
   readonly onClose: () => void;
 }
-
-const DESCRIPTION_MAX = 500;
 
 export function GroupSettings({ conversation, onClose }: GroupSettingsProps): ReactNode {
   const { description, settings, role, encrypted, channel } = useInfo(conversation);
@@ -53,7 +52,7 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
             rows={2}
             dir="auto"
             data-focus
-            maxLength={DESCRIPTION_MAX}
+            maxLength={DESCRIPTION_CODE_POINTS_MAX}
             key={description}
             defaultValue={description}
           />

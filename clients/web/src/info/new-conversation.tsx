@@ -5,6 +5,7 @@
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useId, useRef, useState } from 'react';
+import { NAME_CODE_POINTS_MAX } from '@parley/sdk/portable/limits';
 import { InvitePeople } from '../onboarding/invite-people.tsx';
 import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
@@ -26,7 +27,6 @@ export interface NewConversationProps {
   readonly join: () => void;
 }
 
-const NAME_MAX = 100;
 const GROUP_DM_OTHERS_MAX = 8;
 const NO_USERS: ReadonlySet<string> = new Set();
 
@@ -84,7 +84,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
               id={id}
               className="input"
               dir="auto"
-              maxLength={NAME_MAX}
+              maxLength={NAME_CODE_POINTS_MAX}
               value={name}
               onChange={(e) => setName(e.target.value)}
               onKeyDown={(e) => {

@@ -2,6 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
+import { ATTACHMENTS_MAX } from '@parley/sdk/portable/limits';
 import { openConversation } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/sdk/internal';
@@ -15,7 +16,6 @@ interface SharedContent {
   readonly files: readonly File[];
 }
 
-const FILES_MAX = 10;
 /** Long enough to sign in. */
 const SHARE_TTL_MS = 300_000;
 const NOTHING: SharedContent = { text: '', files: [] };
@@ -75,7 +75,7 @@ export function ShareSheet({ onClose }: { readonly onClose: () => void }): React
 function validateShared({ text, files }: SharedContent, canAttach: boolean): string | undefined {
   if (files.length === 0) return text === '' ? strings.shareFailed : undefined;
   if (!canAttach) return strings.shareFilesDisabled;
-  return files.length > FILES_MAX ? strings.shareTooManyFiles(FILES_MAX) : undefined;
+  return files.length > ATTACHMENTS_MAX ? strings.shareTooManyFiles(ATTACHMENTS_MAX) : undefined;
 }
 
 async function readShared(): Promise<SharedContent> {

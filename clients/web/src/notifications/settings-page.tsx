@@ -7,6 +7,7 @@ import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { KEYWORDS_MAX, KEYWORD_LENGTH_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 import { DeviceSetup } from '../status/device-setup.tsx';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
@@ -22,8 +23,6 @@ interface SectionProps {
 
 const LEVELS = ['all', 'mentions', 'none'] as const;
 const SNOOZE_HOURS = [1, 2, 8, 24];
-const KEYWORDS_MAX = 50;
-const KEYWORD_LENGTH_MAX = 50;
 
 /** The two clicks of a double-click compute slightly different times. */
 function toKey(change: Partial<NotificationSettings>): unknown {

@@ -9,6 +9,7 @@ import {
   useState,
 } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
+import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { PhotoButton } from '../media/photo-button.tsx';
 import { StatusSheet } from './status-sheet.tsx';
 import { StatusSummary } from './status-summary.tsx';
@@ -18,8 +19,6 @@ import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
-
-const NAME_MAX = 100;
 
 export function Profile(): ReactNode {
   const client = useClient();
@@ -45,13 +44,13 @@ export function Profile(): ReactNode {
       <ProfileField
         name="displayName"
         label={strings.nameOthersSee}
-        maxLength={NAME_MAX}
+        maxLength={PROFILE_TEXT_MAX}
         autoComplete="name"
       />
       <ProfileField
         name="title"
         label={strings.profile.title}
-        maxLength={NAME_MAX}
+        maxLength={PROFILE_TEXT_MAX}
         autoComplete="organization-title"
         placeholder={strings.profile.titleHint}
       />

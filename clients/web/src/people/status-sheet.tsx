@@ -9,6 +9,7 @@ import {
   type EmojiPopoverHandle,
 } from '@parley/react/internal/emoji/emoji-popover.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
+import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { strings } from '../i18n/strings.ts';
 import { parseLocalTime, toLocalTime } from '@parley/react/internal/schedule/due-times.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
@@ -31,7 +32,6 @@ interface DraftProps {
   readonly change: (part: Partial<Draft>) => void;
 }
 
-const TEXT_MAX = 100;
 /** Only an emoji appears beside the name, so a text without one gets this. */
 const DEFAULT_EMOJI = '💬';
 const PRESETS = [
@@ -150,7 +150,7 @@ function StatusField({
         dir="auto"
         data-focus
         enterKeyHint="done"
-        maxLength={TEXT_MAX}
+        maxLength={PROFILE_TEXT_MAX}
         aria-label={strings.profile.statusText}
         placeholder={strings.profile.statusHint}
         value={draft.text}

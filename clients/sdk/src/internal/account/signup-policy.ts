@@ -1,4 +1,5 @@
 /** The server's sign-up policy, the invitations in its links, and the rules of the sign-up form. */
+import { USERNAME_PATTERN } from '../../../../../core/portable/limits.ts';
 import { requestJson } from '../../protocol/rest-request.ts';
 
 export interface SignupPolicy {
@@ -105,7 +106,6 @@ export function getInvitedGroupId(invitation: string): string {
   return `cnv_${invitation.trim().toLowerCase().slice(-CODE_CHARACTERS, -SECRET_CHARACTERS)}`;
 }
 
-export const USERNAME: RegExp = /^[a-z0-9._-]{3,50}$/;
 /** This only catches typos. The server does the real validation. */
 export const EMAIL: RegExp = /^[^\s@]+@[^\s@]+$/;
 
@@ -115,7 +115,7 @@ export function suggestUsername(displayName: string): string {
     .trim()
     .replace(/[\p{M}'’.]/gu, '')
     .replace(/\s+/g, '.');
-  return USERNAME.test(name) ? name : '';
+  return USERNAME_PATTERN.test(name) ? name : '';
 }
 
 /**

@@ -1,8 +1,6 @@
 /** Classifies files, and formats their sizes and durations. */
 import type { Attachment } from '../../protocol/contract.ts';
 
-/** The server's limit for one message. */
-export const ATTACHMENTS_MAX = 10;
 
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';
 
