@@ -292,6 +292,15 @@ describe('the summary of an import', () => {
     assert.match(reasons, /1 messages with the id and time of a different message/);
   });
 
+  it('imports the text of a message whose link hides a script scheme behind whitespace', async () => {
+    const entities = [{ type: 'link', length: 2, url: 'java\tscript:1' }];
+    const { report, reasons } = await run({
+      'a.jsonl': toJsonLines(GROUP, messageLine(1, { entities })),
+    });
+    assert.equal(report.counts.messages.imported, 1);
+    assert.match(reasons, /1 messages with invalid links/);
+  });
+
   it('skips only the message that is too large for one request', async () => {
     const files = Array.from({ length: 5001 }, () => ({ path: 'f' }));
     const { report, reasons, texts } = await run({
