@@ -27,6 +27,10 @@ async function run({ url, token, method, request = {}, options, failAt }) {
       print({ event });
     });
   }
+  if (method === 'streamMessage') {
+    const { tokens, ...target } = request;
+    return (await parley.streamMessage(target, tokens)).status;
+  }
   if (method === 'downloadFile')
     return Buffer.from(await parley.downloadFile(request, options)).toString('base64');
   if (!method.startsWith('iterate')) return parley[method](request, options);

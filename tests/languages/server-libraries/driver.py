@@ -69,6 +69,8 @@ def run(method, request, options):
         signal.signal(signal.SIGTERM, lambda *_: stop.set())
         from_earliest = fields.pop("from", "") == "earliest"
         return parley.consume_events(handle_event, **fields, from_earliest=from_earliest, stop=stop)
+    if method == "stream_message":
+        return parley.stream_message(**fields).status
     if method == "download_file":
         return base64.b64encode(parley.download_file(**fields)).decode()
     result = getattr(parley, method)(**fields)

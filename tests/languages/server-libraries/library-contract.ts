@@ -33,6 +33,19 @@ interface Message {
   readonly content?: { readonly message?: { readonly text?: { readonly body: string } } };
 }
 
+/** The rules that each library implements in its own language. Capitals stand for values that the test supplies. */
+interface RuleCases {
+  readonly options: readonly (Partial<Command> & { readonly reason: string })[];
+  readonly signatures: readonly Partial<Record<'secret' | 'timestamp' | 'reason', string>>[];
+  readonly streamedTokens: readonly {
+    readonly tokens: readonly unknown[];
+    readonly text: string;
+  }[];
+}
+
+const CASES = JSON.parse(
+  readFileSync(new URL('rule-cases.json', import.meta.url), 'utf8'),
+) as RuleCases;
 const SECRET = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
 const WAIT = { timeoutMs: 60_000 };
 
@@ -447,6 +460,53 @@ export function describeContract(libraries: Libraries): void {
         );
       }));
   });
+
+  describe('in the shared cases, each library', () => {
+    it('accepts the same URLs, tokens and call options', () =>
+      libraries.runEach(async ({ library, proxy, token, start }) => {
+        if (library.release) return;
+        const results = [];
+        for (const each of CASES.options) {
+          const { reason } = await start(
+            'getUser',
+            { user: 'nobody' },
+            {
+              ...each,
+              url: each.url?.replace('HOST', new URL(proxy.url).host) ?? proxy.url,
+              token: each.token?.replace('TOKEN', token) ?? token,
+            },
+          ).error();
+          results.push({ ...each, reason });
+        }
+        assert.deepEqual(results, CASES.options);
+      }));
+
+    it('accepts the same signing secrets and timestamps', () =>
+      libraries.runEach(async ({ library, start }) => {
+        if (library.release) return;
+        const now = String(Math.floor(Date.now() / 1000));
+        const cases = CASES.signatures.map(({ secret, timestamp = 'NOW' }) =>
+          sign({}, timestamp.replace('NOW', now), secret),
+        );
+        assert.deepEqual(
+          await start('verify', { cases }).result(),
+          CASES.signatures.map(({ reason }) => reason ?? {}),
+        );
+      }));
+
+    it('removes the same characters from streamed tokens', () =>
+      libraries.runEach(async ({ library, backend, start }) => {
+        if (library.release) return;
+        const conversation = 'streamed-tokens';
+        await createGroup(backend, conversation);
+        for (const { tokens } of CASES.streamedTokens)
+          await start('streamMessage', { conversation, tokens }).result();
+        assert.deepEqual(
+          await readTexts(start, { conversation, after: 0 }),
+          CASES.streamedTokens.map(({ text }) => text),
+        );
+      }));
+  });
 }
 
 async function createGroup(
@@ -478,13 +538,13 @@ function listTexts({ events }: RunningCommand, key: string): string[] {
   return events.flatMap(({ data }) => (data.conversationKey === key ? (data.content ?? []) : []));
 }
 
-function sign(payload: object, seconds: number) {
+function sign(payload: object, seconds: number | string, secret = SECRET) {
   const body = JSON.stringify(payload);
-  const mac = createHmac('sha256', Buffer.from(SECRET.slice('whsec_'.length), 'base64'));
+  const mac = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'));
   const headers = {
     'Webhook-Id': 'msg_1',
     'Webhook-Timestamp': String(seconds),
     'Webhook-Signature': `v1,${mac.update(`msg_1.${seconds}.${body}`).digest('base64')}`,
   };
-  return { isSendHook: true, secret: SECRET, body, headers };
+  return { isSendHook: true, secret, body, headers };
 }
