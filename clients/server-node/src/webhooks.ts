@@ -35,7 +35,10 @@ async function verifySignature(request: SignedRequest): Promise<Record<string, u
   const id = readHeader(headers, 'webhook-id');
   const timestamp = readHeader(headers, 'webhook-timestamp');
   const signatures = readHeader(headers, 'webhook-signature').split(' ');
-  if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= TOLERANCE_SECONDS))
+  if (
+    !/^\d{1,12}$/.test(timestamp) ||
+    Math.abs(Date.now() / 1000 - Number(timestamp)) > TOLERANCE_SECONDS
+  )
     throw new ParleyError(
       'BAD_SIGNATURE',
       "webhook-timestamp is more than five minutes from now; check both machines' clocks",
@@ -56,7 +59,7 @@ async function verifySignature(request: SignedRequest): Promise<Record<string, u
 }
 
 function decodeSecret(secret = ''): Uint8Array<ArrayBuffer> {
-  const encoded = /^whsec_([A-Za-z0-9+/]{16,}={0,2})$/.exec(secret.trim())?.[1];
+  const encoded = /^whsec_([A-Za-z0-9+/]{16,})={0,2}$/.exec(secret.trim())?.[1];
   if (encoded === undefined || encoded.length % 4 === 1)
     throw new ParleyError('BAD_OPTION', 'secret must be the signing secret: whsec_ and base64');
   return base64Decode(encoded);
