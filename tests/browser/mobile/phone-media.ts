@@ -27,6 +27,27 @@ export function createImage(width: number, height: number): Promise<Buffer> {
     .toBuffer();
 }
 
+export function createTransparentPng(width: number, height: number): Promise<Buffer> {
+  return sharp({ create: { width, height, channels: 4, background: '#0000' } })
+    .png()
+    .toBuffer();
+}
+
+export async function createAnimatedWebp(): Promise<Buffer> {
+  const frames = [await createImage(8, 8), await createTransparentPng(8, 8)];
+  return sharp(frames, { join: { animated: true } })
+    .webp()
+    .toBuffer();
+}
+
+export async function inspectImage(
+  uri: string,
+): Promise<{ type: string; isOpaque: boolean; frames: number }> {
+  const image = sharp(readFileSync(new URL(uri)));
+  const { format, pages = 1 } = await image.metadata();
+  return { type: `image/${format}`, isOpaque: (await image.stats()).isOpaque, frames: pages };
+}
+
 /** Like the native encoders, applies the orientation and drops all metadata. */
 export async function encodeImage(
   bytes: Buffer,

@@ -29,7 +29,7 @@ export function usePicturePicker(onUploaded: (mediaId: string) => Promise<unknow
   const choose = async (pick: typeof capture): Promise<void> => {
     const [picked] = await pick(OPTIONS);
     if (picked === undefined || files === undefined || media === undefined) return;
-    await preparePicture(picked.uri, async (file) => {
+    await preparePicture(picked, async (file) => {
       const { mediaId } = await media.upload(await files.attach(file));
       await retryUntilReady(() => onUploaded(mediaId));
     }).finally(() => deleteTemporaryFile(picked.uri));

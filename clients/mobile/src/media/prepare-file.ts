@@ -3,16 +3,22 @@ import {
   computePreviewSize,
   computeThumbnailSize,
   computeUploadSize,
+  renameImage,
   type Size,
 } from '@parley/sdk/internal';
+import { IMAGE_HEAD_BYTES, isAnimatedImage } from '@parley/sdk/portable/media/animated-image';
 import type { LocalFile } from '@parley/sdk/react-native';
+import { File, FileMode } from 'expo-file-system';
 import { ImageManipulator, type ImageRef, SaveFormat } from 'expo-image-manipulator';
 import { createVideoPlayer, type VideoPlayer, type VideoThumbnail } from 'expo-video';
+import { Platform } from 'react-native';
 import type { PickedFile } from './pick-files.ts';
 import { deleteTemporaryFile } from './temporary-files.ts';
 
 type Source = Parameters<typeof ImageManipulator.manipulate>[0];
 
+/** Cameras produce these types. Other images can have transparent areas, which JPEG would turn black. */
+const OPAQUE_TYPE = /^(image\/(jpe?g|hei[cf])$|video\/)/;
 const PICTURE_PIXELS = 512;
 const PREVIEW_CHARS_MAX = 5_400;
 const POSTER_WAIT_MS = 5_000;
@@ -22,7 +28,7 @@ export async function prepareFile(
   { kind, sizeBytes: _1, isOriginal: _2, ...file }: PickedFile,
   use: (file: LocalFile) => Promise<void>,
 ): Promise<void> {
-  const encoder = new Encoder();
+  const encoder = new Encoder(file.mimeType);
   try {
     if (kind === 'voice') {
       // Each reader labels a voice message in their own language.
@@ -35,27 +41,46 @@ export async function prepareFile(
       // Browsers stream a plain video. The SDK still encrypts it in an encrypted chat.
       return await use({ ...file, ...poster, plain: true, removesLocation: true });
     }
-    if (kind === 'document' || file.mimeType === 'image/gif')
+    if (kind === 'document' || (await isAnimated(file)))
       return await use({ ...file, removesLocation: true });
     const image = await encoder.load(file);
-    const photo = await encoder.encode(image, computeUploadSize(image) ?? image, 0.8);
-    const name = file.name.replace(/\.[^.]*$|$/, '.jpg');
-    await use({ ...photo, ...(await renderSmall(encoder, image)), name, mimeType: 'image/jpeg' });
+    const size = computeUploadSize(image);
+    // The image can exceed WebP's limits.
+    if (size === undefined && !OPAQUE_TYPE.test(file.mimeType))
+      return await use({ ...file, ...(await renderSmall(encoder, image)), removesLocation: true });
+    const photo = await encoder.encode(image, size ?? image, 0.8);
+    const name = renameImage(file.name, photo.mimeType);
+    await use({ ...photo, ...(await renderSmall(encoder, image)), name });
   } finally {
     encoder.release();
   }
 }
 
 /** Like `prepareFile`, for a profile or group picture. */
-export async function preparePicture(uri: string, use: (file: LocalFile) => Promise<void>) {
-  const encoder = new Encoder();
+export async function preparePicture(
+  { uri, mimeType }: PickedFile,
+  use: (file: LocalFile) => Promise<void>,
+) {
+  const encoder = new Encoder(mimeType);
   try {
     const image = await encoder.decode(uri);
     const scale = Math.min(1, PICTURE_PIXELS / Math.min(image.width, image.height));
     const size = { width: Math.round(image.width * scale) };
-    await use({ ...(await encoder.encode(image, size, 0.8)), mimeType: 'image/jpeg' });
+    await use(await encoder.encode(image, size, 0.8));
   } finally {
     encoder.release();
+  }
+}
+
+async function isAnimated({ uri, mimeType }: LocalFile): Promise<boolean> {
+  if (mimeType === 'image/gif') return true;
+  // The web build has no file system.
+  if (OPAQUE_TYPE.test(mimeType) || Platform.OS === 'web') return false;
+  const handle = new File(uri).open(FileMode.ReadOnly);
+  try {
+    return isAnimatedImage(await handle.readBytes(IMAGE_HEAD_BYTES));
+  } finally {
+    handle.close();
   }
 }
 
@@ -94,6 +119,11 @@ function waitUntilLoaded(player: VideoPlayer): Promise<void> {
 /** Holds native bitmaps and temporary files until `release`. */
 class Encoder {
   readonly #held: { release(): void }[] = [];
+  readonly #format: SaveFormat;
+
+  constructor(sourceType: string) {
+    this.#format = OPAQUE_TYPE.test(sourceType) ? SaveFormat.JPEG : SaveFormat.WEBP;
+  }
 
   hold<T extends { release(): void }>(object: T): T {
     this.#held.push(object);
@@ -116,9 +146,9 @@ class Encoder {
 
   async encode(source: Source, size: Pick<Size, 'width'>, compress: number) {
     const image = await this.decode(source, size.width);
-    const { uri, width, height } = await image.saveAsync({ format: SaveFormat.JPEG, compress });
+    const { uri, width, height } = await image.saveAsync({ format: this.#format, compress });
     this.hold({ release: () => deleteTemporaryFile(uri) });
-    return { uri, width, height };
+    return { uri, width, height, mimeType: `image/${this.#format}` };
   }
 
   async encodePreview(source: Source, { width }: Size): Promise<string | undefined> {

@@ -5,6 +5,7 @@ import { media } from '../media-state.ts';
 const { fileSystem } = getDevice();
 
 export const { Directory, Paths } = fileSystem;
+export const FileMode = { ReadOnly: 'r' } as const;
 
 /** Adds the methods that only the app calls. */
 export class File extends fileSystem.File {

@@ -47,7 +47,7 @@ class Context extends SharedObject {
     this.assertUsable();
     const source = this.#source;
     const bytes = typeof source === 'string' ? readFileSync(new URL(source)) : source.read();
-    return new ImageRef(await encodeImage(bytes, 'jpeg', this.#width));
+    return new ImageRef(await encodeImage(bytes, 'png', this.#width));
   }
 }
 

@@ -1,6 +1,11 @@
 /** Extracts the metadata that a message needs from a selected file: its display size, a tiny preview, a thumbnail and its duration. */
 import type { OutgoingFile } from '@parley/sdk';
-import { computePreviewSize, findImageLocation, findVideoLocation } from '@parley/sdk/internal';
+import {
+  computePreviewSize,
+  findImageLocation,
+  findVideoLocation,
+  renameImage,
+} from '@parley/sdk/internal';
 import { downscaler } from './downscaler.ts';
 import { getCameraKind, getFileKind } from './file-kind.ts';
 
@@ -58,8 +63,7 @@ async function stripLocation(file: File): Promise<Blob> {
 async function prepareImage(file: File, original: Blob): Promise<OutgoingFile> {
   const { file: blob, ...shown } = await downscaler.run(file);
   if (blob === undefined) return { blob: original, name: file.name, ...shown };
-  const extension = blob.type.slice('image/'.length).replace('jpeg', 'jpg');
-  return { blob, name: file.name.replace(/\.[^.]*$|$/, `.${extension}`), ...shown };
+  return { blob, name: renameImage(file.name, blob.type), ...shown };
 }
 
 function readVideoMetadata(file: File): Promise<Omit<OutgoingFile, 'blob'>> {

@@ -131,7 +131,11 @@ export class DiskFiles implements NativeFiles, DraftStorage {
       if (removesLocation) await this.#removeLocation(copy);
       if (thumbnail === undefined) return { ...details, blob };
       const { width, height } = thumbnail;
-      const small = await this.#copy(thumbnail.uri, 'image/jpeg', 'thumbnail');
+      const small = await this.#copy(
+        thumbnail.uri,
+        thumbnail.mimeType ?? 'image/jpeg',
+        'thumbnail',
+      );
       return { ...details, blob, thumbnail: { blob: small as unknown as Blob, width, height } };
     } catch (error) {
       this.#waiting.delete(copy.path);

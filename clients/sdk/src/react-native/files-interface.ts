@@ -10,8 +10,13 @@ export interface LocalFile extends Omit<OutgoingFile, 'blob' | 'thumbnail'> {
   readonly mimeType: string;
   /** Removes the GPS position from the copy of a photo or video. */
   readonly removesLocation?: boolean;
-  /** A JPEG rendition of a photo or video, of at most 256 KiB. */
-  readonly thumbnail?: { readonly uri: string; readonly width: number; readonly height: number };
+  /** A rendition of a photo or video, of at most 256 KiB. It is a JPEG unless `mimeType` is `image/png` or `image/webp`. */
+  readonly thumbnail?: {
+    readonly uri: string;
+    readonly width: number;
+    readonly height: number;
+    readonly mimeType?: string;
+  };
 }
 
 /** On a full disk, `attach`, `open` and `thumbnail` reject with QUOTA_EXCEEDED, and `metadata.cause` is `disk_full`. */

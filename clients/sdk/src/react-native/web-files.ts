@@ -13,7 +13,7 @@ export function createWebFiles(media: MediaFiles): NativeFiles & DraftStorage {
       const blob = await read(uri, mimeType);
       if (thumbnail === undefined) return { ...details, blob };
       const { width, height } = thumbnail;
-      const small = await read(thumbnail.uri, 'image/jpeg');
+      const small = await read(thumbnail.uri, thumbnail.mimeType ?? 'image/jpeg');
       return { ...details, blob, thumbnail: { blob: small, width, height } };
     },
     check: async () => undefined,

@@ -1,7 +1,6 @@
 /** Classifies files, and formats their sizes and durations. */
 import type { Attachment } from '../../protocol/contract.ts';
 
-
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';
 
 const PICTURE = /^image\/(png|jpeg|gif|webp|avif|bmp)$/;
@@ -24,4 +23,10 @@ export function formatBytes(bytes: number, units: string): string {
   const digits = step > 0 && value < 10 ? 1 : 0;
   const number = value.toLocaleString(undefined, { maximumFractionDigits: digits });
   return `${number} ${units.split(' ')[step]}`;
+}
+
+/** Gives a re-encoded image the extension of its new type. */
+export function renameImage(name: string, mimeType: string): string {
+  const extension = mimeType.slice('image/'.length).replace('jpeg', 'jpg');
+  return name.replace(/\.[^.]*$|$/, `.${extension}`);
 }
