@@ -5,6 +5,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { posix } from 'node:path';
 import { getOption } from '@bufbuild/protobuf';
 import { canonicalEmoji } from '../core/portable/text/emoji-forms.ts';
 import { loadEmojiNames } from '../core/markup/emoji-names.ts';
@@ -128,7 +129,12 @@ async function main(): Promise<void> {
 }
 
 function writeOutputs(outputs: ReadonlyMap<string, string>, check: boolean): void {
+  const patterns = readFileSync('.gitattributes', 'utf8').match(/^\S+(?= linguist-generated)/gm);
   for (const [path, text] of outputs) {
+    if (!patterns?.some((pattern) => posix.matchesGlob(`/${path}`, pattern))) {
+      process.stderr.write(`${path} is not marked as generated; add it to .gitattributes\n`);
+      process.exitCode = 1;
+    }
     if (!check) writeFileSync(path, text);
     else if (readFileSync(path, 'utf8') !== text) {
       process.stderr.write(`${path} is out of date; run: npm run generate\n`);
