@@ -1,4 +1,4 @@
-/** Reads the messages that record a call. The SDK contains a copy of this module. */
+/** Reads the messages that record a call. */
 
 const EVENTS = ['started', 'ended', 'missed', 'declined', 'failed'] as const;
 

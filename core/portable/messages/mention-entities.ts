@@ -1,4 +1,4 @@
-/** Reads the mentions in a message's text. The SDK contains a copy of this module. */
+/** Reads the mentions in a message's text. */
 
 export interface MentionText {
   readonly entities?: readonly {

@@ -1,7 +1,7 @@
 /**
  * Name search, shared by servers and clients. It ignores differences in case, accents, apostrophes, hyphens, character
  * width and word order, and accepts common substitutes for letters that a keyboard may not have. A name matches if
- * every word in the query is a prefix of one of the name's parts. The SDK contains a copy of this module.
+ * every word in the query is a prefix of one of the name's parts.
  */
 import { normalizeUnicode } from '../text/normalize-unicode.ts';
 

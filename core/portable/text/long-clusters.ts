@@ -1,6 +1,6 @@
 /**
  * Browsers take quadratic time or more to lay out one very long grapheme cluster, such as thousands of accents or skin
- * tones. These functions divide such clusters for display. The React components contain a copy of this module.
+ * tones. These functions divide such clusters for display.
  */
 
 /** No language needs more than 30 combining characters in a row (UAX #15, section 13). */

@@ -1,4 +1,4 @@
-/** Unicode normalization for untrusted text. The SDK contains a copy of this module. */
+/** Unicode normalization for untrusted text. */
 
 /** Every valid password, name and address is shorter than this, and is normalized exactly. */
 const EXACT_UNITS_MAX = 512;
