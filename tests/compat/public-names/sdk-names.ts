@@ -10,7 +10,7 @@ import {
 import { ROOT } from './source-files.ts';
 import { PropertyPaths } from './type-checker.ts';
 
-/** Maps import specifiers such as `@parley/sdk/auth` to source files. */
+/** Maps import specifiers such as `@parley/sdk/auth` to source files. The names in `portable/*` are not public. */
 export type EntryPoints = ReadonlyMap<string, string>;
 
 export function listSdkEntryPoints(): EntryPoints {
@@ -19,7 +19,8 @@ export function listSdkEntryPoints(): EntryPoints {
   const { exports } = JSON.parse(manifest) as { exports: Record<string, unknown> };
   const entries = new Map<string, string>();
   for (const [subpath, target] of Object.entries(exports)) {
-    const [, module] = /"\.\/dist\/([^"]+)\.js"/.exec(JSON.stringify(target)) ?? [];
+    const [, module] =
+      /"\.\/dist\/clients\/sdk\/src\/([^"]+)\.js"/.exec(JSON.stringify(target)) ?? [];
     if (module !== undefined)
       entries.set(`@parley/sdk${subpath.slice(1)}`, join(folder, `src/${module}.ts`));
   }
