@@ -5,6 +5,7 @@
  */
 import type { Credential, CredentialWhy, LiveRefresh } from '../account-interface.ts';
 import type { ConnectionState } from '../client-interface.ts';
+import type { ConnectionDelegate } from './connection-delegate.ts';
 import {
   type ConnectionEffect,
   type ConnectionEvent,
@@ -46,9 +47,6 @@ export interface ConnectionListener {
   /** Called after a call over this connection has succeeded. */
   onResult?(method: string, result: unknown): void;
 }
-
-/** Carries the traffic of a client that has no connection of its own. */
-export type ConnectionDelegate = Pick<Connection, 'isReady' | 'call' | 'probe' | 'notify'>;
 
 export interface ConnectionOptions {
   readonly url: string;

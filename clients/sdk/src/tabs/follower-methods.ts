@@ -150,13 +150,14 @@ type FollowerEncryption = Unlisted<
 >;
 
 /** Must be empty. Otherwise, the compiler reports that `Follower` lacks these methods. */
-export type UnlistedMethods =
-  | FollowerEngine
-  | FollowerConnection
-  | FollowerMarkers
-  | FollowerSettings
-  | FollowerStore
-  | FollowerSync
-  | FollowerOutbox
-  | FollowerOutboxMachine
-  | FollowerEncryption;
+export type UnlistedMethods = [
+  FollowerEngine,
+  FollowerConnection,
+  FollowerMarkers,
+  FollowerSettings,
+  FollowerStore,
+  FollowerSync,
+  FollowerOutbox,
+  FollowerOutboxMachine,
+  FollowerEncryption,
+][number];

@@ -4,7 +4,7 @@
  */
 import { announce, announceFrame, emitSyncEvents } from '../announce.ts';
 import type { ConnectionState } from '../client-interface.ts';
-import type { ConnectionDelegate } from '../connection/connection.ts';
+import type { ConnectionDelegate } from '../connection/connection-delegate.ts';
 import type { UpdateRequest } from '../encrypted/group-info.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
 import type { ConversationId, ServerFrame } from '../protocol/contract.ts';

@@ -1,5 +1,5 @@
 /** The interface between the client and the code behind its `tabs` option. */
-import type { ConnectionDelegate } from '../connection/connection.ts';
+import type { ConnectionDelegate } from '../connection/connection-delegate.ts';
 import type { KeysDelegate } from '../e2ee/e2ee-interface.ts';
 import type { EncryptionAccess } from '../encrypted/encryption-interface.ts';
 import type { LocalStateSharing } from '../local/local-state.ts';
