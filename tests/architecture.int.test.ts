@@ -60,9 +60,10 @@ const ONLY = splitWords({
   // The server library contains a compiled copy of this folder.
   'core/model-stream': '',
   'clients/server-node': 'proto core/model-stream',
-  'clients/react': 'clients/sdk',
-  'clients/web': 'clients/sdk clients/react',
-  'clients/mobile': '',
+  'clients/i18n': 'core/portable',
+  'clients/react': 'clients/sdk clients/i18n',
+  'clients/web': 'clients/sdk clients/i18n clients/react',
+  'clients/mobile': 'clients/i18n',
   // The node-share benchmark acts as the other nodes of a cluster, and the push benchmarks use providers and mocks.
   // `sustained` imitates uWebSockets.js, and reconnects as the SDK does. `cluster-loops` runs single components.
   bench:
@@ -71,7 +72,7 @@ const ONLY = splitWords({
   examples: '',
   // The generators read tables that these modules define.
   tools:
-    'core proto api/methods api/codecs platform services gateways/rest admin server cli clients/sdk',
+    'core proto api/methods api/codecs platform services gateways/rest admin server cli clients/sdk clients/i18n',
 });
 
 /** These folders must not import the listed folders, although ORDER allows it. */
@@ -201,7 +202,10 @@ describe('architecture', () => {
     const getRank = (path: string): number =>
       CLIENT_FOUNDATION.indexOf(getClientFolder(path)?.split('/')[1] ?? '');
     const offending = findImports(
-      ({ from, to }) => getRank(from) >= 0 && (getRank(to) < 0 || getRank(to) > getRank(from)),
+      ({ from, to }) =>
+        getRank(from) >= 0 &&
+        !isInside(to, 'clients/i18n') &&
+        (getRank(to) < 0 || getRank(to) > getRank(from)),
     );
     assert.deepEqual(offending, []);
   });

@@ -109,7 +109,7 @@ function buildClients(log) {
 /** Returns the name, the hash of the inputs and the product of each step. */
 function getClientSteps() {
   const sdkSources = ['clients/sdk', 'core/portable'];
-  const sources = [...sdkSources, 'clients/react'];
+  const sources = [...sdkSources, 'clients/i18n', 'clients/react'];
   // The web step also checks the catalogs of the server and the mobile app.
   const webInputs = [...sources, 'clients/web', 'platform/i18n', 'clients/mobile/src/i18n'];
   return {

@@ -8,7 +8,7 @@ const SDK_FOLDER = join(__dirname, '../sdk');
 const resolveInSdk = createRequire(join(SDK_FOLDER, 'package.json')).resolve;
 const config = getDefaultConfig(__dirname);
 
-config.watchFolders = [join(SDK_FOLDER, 'dist')];
+config.watchFolders = [join(SDK_FOLDER, 'dist'), join(__dirname, '../i18n/messages')];
 // The web build runs SQLite as WebAssembly.
 config.resolver.assetExts.push('wasm');
 config.resolver.resolveRequest = (context, name, platform) => {

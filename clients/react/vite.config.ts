@@ -1,11 +1,13 @@
 /** Builds the package as ES modules, with lazy chunks and without its dependencies. */
 import { join } from 'node:path';
 import { defineConfig } from 'vite';
+import { addSharedMessages } from '../i18n/bundle-messages.ts';
 import { CSS_TARGET } from './css-target.ts';
 
 export default defineConfig({
   root: import.meta.dirname,
   plugins: [
+    addSharedMessages(),
     {
       // The web client loads these files with their modules. A shadow root gets all of them from `shadow-styles.ts`.
       name: 'parley:omit-page-styles',

@@ -6,8 +6,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { build, defineConfig, type Plugin } from 'vite';
+import { pickStrings } from '../i18n/bundle-messages.ts';
 import { CSS_TARGET } from './css-target.ts';
-import { pickStrings } from './pick-strings.ts';
 import base from './vite.config.ts';
 
 const HASHED = 'parley-chat/[name]-[hash].js';
@@ -57,7 +57,7 @@ function buildLoader(): Plugin {
         logLevel: 'error',
         define: {
           CHAT_FILES: JSON.stringify([...needed].map(({ fileName }) => fileName)),
-          FRAME_STRINGS: pickStrings(import.meta.dirname, FRAME_KEYS),
+          FRAME_STRINGS: pickStrings('components', FRAME_KEYS),
         },
         build: {
           ...OPTIONS,

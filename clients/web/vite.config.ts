@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import { build, defineConfig, type Plugin } from 'vite';
+import { addSharedMessages, pickStrings } from '../i18n/bundle-messages.ts';
 import { CSS_TARGET } from '../react/css-target.ts';
-import { pickStrings } from '../react/pick-strings.ts';
 import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 
 const WORKER = 'service-worker';
@@ -24,6 +24,7 @@ export default defineConfig({
   root: import.meta.dirname,
   plugins: [
     react(),
+    addSharedMessages(),
     preloadFont(),
     listFiles(),
     bundleDecryptor(),
@@ -34,7 +35,7 @@ export default defineConfig({
     writeLicenses(),
   ],
   json: { namedExports: false, stringify: true },
-  define: { WORKER_STRINGS: pickStrings(import.meta.dirname, 'pushedMessage pushedCall') },
+  define: { WORKER_STRINGS: pickStrings('web', 'pushedMessage pushedCall') },
   build: {
     outDir: 'dist',
     emptyOutDir: true,

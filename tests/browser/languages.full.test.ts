@@ -1,15 +1,15 @@
 // @requires chromium
-// @covers core/portable/i18n clients/react/src/i18n clients/web/src/i18n clients/web/src/worker
+// @covers core/portable/i18n clients/i18n clients/react/src/i18n clients/web/src/i18n clients/web/src/worker
 /**
  * Visits the screens of a day's chat in other languages. If SCREENSHOTS names a folder, it receives every screen.
  * SCREEN_LANGUAGES replaces the default languages, as in `fr,hi`.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { createChannel } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
+import { readMessages } from '../../clients/i18n/read-messages.ts';
 import { call, logIn, signUpClient, type SignedUpClient } from './api.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { recordConnections } from './call-actions.ts';
@@ -261,10 +261,6 @@ describe('languages', () => {
 });
 
 function readLabels(language: string): Record<string, unknown> {
-  const labels = {};
-  for (const client of ['react', 'web']) {
-    const path = `../../clients/${client}/src/i18n/messages/${language.replace('pseudo', 'en')}.json`;
-    Object.assign(labels, JSON.parse(readFileSync(new URL(path, import.meta.url), 'utf8')));
-  }
-  return labels;
+  const id = language.replace('pseudo', 'en');
+  return { ...readMessages('components', id), ...readMessages('web', id) };
 }

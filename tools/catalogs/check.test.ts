@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { ROOT } from '../../clients/i18n/read-messages.ts';
 import { LANGUAGES } from '../../core/portable/i18n/languages.ts';
-import { CATALOGS, listMessages, readCatalog, ROOT } from './catalogs.ts';
+import { FOLDERS, listMessages, readCatalog } from './catalogs.ts';
 import { checkMessages } from './check.ts';
+import { type ClientMessages, findDuplicates } from './duplicates.ts';
 
 const KEY = 'shared(name, count: number)';
 const ENGLISH = { [KEY]: '{name}: {count, plural, one {# file} other {# files}}' };
@@ -35,8 +37,8 @@ describe('the catalog check', () => {
     assert.match(checkMessages('de', { 'shared(name)': '{name}' }, ENGLISH).join(), /no such key/));
 
   it('finds every language in every catalog, with its locale and emoji data', () => {
-    for (const catalog of CATALOGS) {
-      const languages = readCatalog(catalog);
+    for (const folder of FOLDERS) {
+      const languages = readCatalog(folder);
       assert.deepEqual(Object.keys(languages).sort(), Object.keys(LANGUAGES).sort());
       for (const [language, messages] of Object.entries(languages)) {
         const { emojiData = 'en', timerLocale = language } = Object.fromEntries(
@@ -47,4 +49,21 @@ describe('the catalog check', () => {
       }
     }
   });
+});
+
+describe('the duplicate check', () => {
+  const shared = { components: { cancel: 'Cancel' }, web: { 'ask(name)': 'Don’t ask {name}' } };
+  const find = (own: Partial<ClientMessages>): string =>
+    findDuplicates({ shared, components: {}, web: {}, app: {}, ...own }).join();
+
+  for (const [own, problem] of [
+    [{ app: { stop: 'Cancel' } }, /^app stop repeats shared cancel/],
+    [{ app: { 'skip(who)': "Don't ask {who}" } }, /^app skip repeats shared ask/],
+    [{ web: { a: { b: 'Open' } }, app: { open: 'Open' } }, /^app open repeats web a\.b/],
+    [{ components: { a: 'Try it again' }, web: { b: 'Try it again' } }, /^web b repeats comp/],
+    [{ web: { cancel: 'Never mind' } }, /^web cancel hides the shared message/],
+    [{ web: { stay: 'Cancel' } }, /^$/],
+    [{ web: { until: 'Today' }, app: { today: 'Today' } }, /^$/],
+  ] as const)
+    it(`reports ${problem} for ${JSON.stringify(own)}`, () => assert.match(find(own), problem));
 });

@@ -1,6 +1,7 @@
 /** Generates the type of each catalog's strings from its English messages. */
-import { basename } from 'node:path';
-import { parseKey } from '../../core/portable/i18n/catalog.ts';
+import { basename, posix } from 'node:path';
+import { readCatalogFile, type Section, SHARED_FOLDER } from '../../clients/i18n/read-messages.ts';
+import { mergeStrings, parseKey } from '../../core/portable/i18n/catalog.ts';
 import { type Catalog, CATALOGS, listMessages, readCatalog } from './catalogs.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -17,16 +18,17 @@ export function generateCatalogModules(): [path: string, text: string][] {
 }
 
 function generateModule(catalog: Catalog): string {
-  const languages = readCatalog(catalog);
-  const english = languages['en'] ?? {};
+  const languages = readCatalog(catalog.folder);
+  const shared: Partial<Record<Section, object>> = readCatalogFile(`${SHARED_FOLDER}/en.json`);
+  const parts = [...(catalog.sections ?? []).map((section) => shared[section]), languages['en']];
+  const english = parts.reduce<unknown>(mergeStrings, {}) as object;
   const folder = basename(catalog.folder);
-  const ids = Object.keys(languages).map((id) => [id, `${id.replaceAll('-', '')}Messages`]);
+  const ids = Object.keys(languages);
+  const sharedPath = posix.relative(posix.dirname(catalog.folder), SHARED_FOLDER);
   const values = catalog.isBundled
     ? [
-        ...ids.map(
-          ([id, name]) => `import ${name} from './${folder}/${id}.json' with { type: 'json' };`,
-        ),
-        `export const MESSAGES: Readonly<Record<string, object>> = { ${ids.map(([id, name]) => `'${id}': ${name}`).join(', ')} };`,
+        ...importLanguages('MESSAGES', `./${folder}`, ids),
+        ...(catalog.sections ? importLanguages('SHARED', sharedPath, ids) : []),
       ]
     : [`export const MESSAGE_COUNT = ${listMessages(english).length};`];
   return `/** Generated from ${folder}/ by \`npm run generate\`; do not edit. */
@@ -34,6 +36,16 @@ ${values.join('\n')}
 
 export type Messages = ${describe(english, [], catalog.lookups?.split(/\s+/) ?? [])};
 `;
+}
+
+/** Returns the lines that export a folder's files as `name`, by language. */
+function importLanguages(name: string, path: string, ids: readonly string[]): string[] {
+  const toVariable = (id: string): string =>
+    id.replaceAll('-', '') + name.charAt(0) + name.slice(1).toLowerCase();
+  return [
+    ...ids.map((id) => `import ${toVariable(id)} from '${path}/${id}.json' with { type: 'json' };`),
+    `export const ${name}: Readonly<Record<string, object>> = { ${ids.map((id) => `'${id}': ${toVariable(id)}`).join(', ')} };`,
+  ];
 }
 
 function describe(value: unknown, path: readonly string[], lookups: readonly string[]): string {

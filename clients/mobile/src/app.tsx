@@ -62,7 +62,7 @@ function Content() {
   useEffect(() => {
     setCurrentServer(session?.url);
     if (session === undefined) return undefined;
-    const onEnded = (): void => signOut(strings.sessionEnded);
+    const onEnded = (): void => signOut(strings.reasons['REFRESH_REUSED']);
     const { phase, reason } = session.client.connection.get();
     if (phase === 'stopped' && reason !== undefined && hasSessionEnded(reason)) onEnded();
     return session.client.on('signedOut', onEnded);

@@ -3,19 +3,19 @@
  * day covers the behavior. Set SCREENSHOTS to a folder to save each screen in both themes.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { type Client, type Conversation, directConversationId } from '@parley/sdk';
 import { createAuth, signInWays, type StoredSession } from '@parley/sdk/auth';
 import { after, before, it } from 'mocha';
 import { TOTP } from 'otpauth';
 import type { Browser } from 'playwright-core';
+import { readMessages } from '../../../clients/i18n/read-messages.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { FaultyProxy } from '../../system/faulty-proxy.ts';
 import { type Caller, call, logIn, sendMessage, sendTexts } from '../api.ts';
 import { openBrowser } from '../browser.ts';
 import { RunningServer } from '../running-server.ts';
 import { PASSWORD } from '../user-actions.ts';
-import { APP, type StaticSite, serveWebBuild } from './app-build.ts';
+import { type StaticSite, serveWebBuild } from './app-build.ts';
 import { AppPage } from './app-page.ts';
 import { PHOTO, startUser, writeChats } from './tour-content.ts';
 
@@ -508,8 +508,10 @@ export function testWebBuild(): void {
   });
 
   step('mirrors the main screens in Arabic', async () => {
-    const catalog = readFileSync(`${APP}/src/i18n/messages/ar.json`, 'utf8');
-    const messages = JSON.parse(catalog) as Record<string, string>;
+    const messages = {
+      ...readMessages('components', 'ar'),
+      ...readMessages('web', 'ar'),
+    } as Record<string, string>;
     const translate = (key: string): string => messages[key] ?? assert.fail(`ar.json lacks ${key}`);
     const tap = (...keys: string[]): Promise<void> => app.tap(...keys.map(translate));
     await replacePhone('ar');

@@ -86,7 +86,7 @@ export function Bubble({
           </Label>
         )}
         {content.forwardOf ? <Note text={strings.forwarded} /> : null}
-        {isPlaintext && <Note text={strings.plaintextMessage} />}
+        {isPlaintext && <Note text={strings.chatNotEncrypted} />}
         {quote && <QuoteButton quote={quote} onPress={() => onJump(quote.sequence)} />}
         {content.attachments && (
           <Attachments
@@ -222,7 +222,7 @@ function Failure({ pending, isSend }: { pending: MessageRef; isSend: boolean }) 
   return (
     <>
       <Label role="alert" size="small" color="danger">
-        {isSend ? strings.sendFailed : strings.notChanged}{' '}
+        {isSend ? strings.notSent : strings.notChanged}{' '}
         {describeFileFailure(state) ?? (state.metadata?.['text'] || describeReason(state.reason))}
       </Label>
       <View style={{ flexDirection: 'row' }}>

@@ -43,7 +43,7 @@ export function ChatScreen({ navigation, route: { params } }: ScreenProps<'chat'
         }
       >
         {encrypted && (
-          <View accessible role="img" aria-label={strings.endToEndEncrypted}>
+          <View accessible role="img" aria-label={strings.encrypted}>
             <Icon name="lock" color="muted" size={18} />
           </View>
         )}

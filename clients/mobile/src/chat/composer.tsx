@@ -124,7 +124,7 @@ function DraftNote({ conversation, draft: { text, editOf }, target }: DraftNoteP
       </View>
       <IconButton
         icon="close"
-        label={editOf ? strings.cancelEdit : strings.cancelReply}
+        label={editOf ? strings.cancelEdit : strings.noReply}
         onPress={() => (editOf ? cancelEdit(conversation) : conversation.draft.set({ text }))}
       />
     </View>

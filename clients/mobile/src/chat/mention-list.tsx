@@ -29,7 +29,7 @@ export function MentionList({ conversation, begun, onSelect }: MentionListProps)
     const handle = hasGeneratedUsername(option) ? undefined : `@${option.username}`;
     return {
       title,
-      detail: isOutsider(option) ? strings.notInChat : handle,
+      detail: isOutsider(option) ? strings.notMember : handle,
       start: <Avatar id={option.userId} peer={option.userId} name={title} size={32} />,
     };
   };

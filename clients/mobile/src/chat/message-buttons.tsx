@@ -48,7 +48,7 @@ export function MessageButtons({
       {isPreview(row) && canSend && (
         <Chip
           icon="stop"
-          label={strings.stopAnswer}
+          label={strings.assistant.stop}
           onPress={() => run(() => conversation.stopPreview(row))}
         />
       )}

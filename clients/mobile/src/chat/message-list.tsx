@@ -135,7 +135,7 @@ function NoMessages({ state, jump }: { state: TimelineState; jump: Jump }) {
   if (state.failed !== undefined) return null;
   if (state.loading !== undefined || (typeof jump.to === 'number' && jump.to > state.head))
     return <Spinner />;
-  return <EmptyState title={strings.noMessagesYet} text={strings.emptyChatHint} />;
+  return <EmptyState title={strings.noMessages} text={strings.emptyChatHint} />;
 }
 
 const Item = memo(function Item(props: ItemProps) {

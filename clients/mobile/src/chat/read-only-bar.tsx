@@ -45,9 +45,9 @@ export function ReadOnlyBar({ conversation }: { conversation: Conversation }) {
 }
 
 function describeReadOnly({ closed, deleted, archivedForAll, role }: Info): string {
-  if (deleted) return strings.thisConversationWasDeleted;
+  if (deleted) return strings.conversationDeleted;
   if (closed || archivedForAll) return strings.thisConversationIsReadOnly;
-  return role === undefined ? strings.notMember : strings.onlyAdminsWrite;
+  return role === undefined ? strings.notMemberNote : strings.onlyAdminsWrite;
 }
 
 interface ActionBarProps {

@@ -9,9 +9,9 @@ const RECEIPTS = {
   SENDING: [strings.sending, 'clock', 'muted'],
   SENT: [strings.sent, 'check', 'muted'],
   STORED: [strings.sent, 'check', 'muted'],
-  DELIVERED: [strings.delivered, 'checks', 'muted'],
-  READ: [strings.read, 'checks', 'read'],
-  FAILED: [strings.notSent, 'alert', 'danger'],
+  DELIVERED: [strings.stateLines.DELIVERED, 'checks', 'muted'],
+  READ: [strings.stateLines.READ, 'checks', 'read'],
+  FAILED: [strings.notSentStatus, 'alert', 'danger'],
 } as const;
 
 export function Receipt({ state }: { state: Store<SendState> | undefined }) {

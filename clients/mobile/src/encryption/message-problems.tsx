@@ -33,7 +33,7 @@ export function SendProblem({ pending }: { pending: MessageRef }) {
   return (
     <View>
       <Label role="alert" size="small" color="danger">
-        {strings.sendFailed} {isPlain ? strings.resendUnencrypted : describeReason(state.reason)}
+        {strings.notSent} {isPlain ? strings.resendUnencrypted : describeReason(state.reason)}
       </Label>
       {(isPlain || state.retryable) && (
         <Button
@@ -75,16 +75,19 @@ export function Undecrypted({ conversation, row }: RowProps<MessageRow | Waiting
       {others.map((userId) => (
         <UndecryptedBy key={userId} userId={userId} />
       ))}
-      {isResent && <Hint text={strings.resentMessage} />}
+      {isResent && <Hint text={strings.hints.resent} />}
       {!isResent && canSend && (copyState?.is ?? 'FAILED') === 'FAILED' && (
-        <Button label={strings.resend} onPress={() => setCopy(conversation.resend(row.key))} />
+        <Button
+          label={strings.hints.resend}
+          onPress={() => setCopy(conversation.resend(row.key))}
+        />
       )}
     </View>
   );
 }
 
 function UndecryptedBy({ userId }: { userId: string }) {
-  return <Hint text={strings.undecryptedBy(useName(userId))} />;
+  return <Hint text={strings.hints.undecrypted(useName(userId))} />;
 }
 
 /** Follows the service line that reports a changed safety number or new readers. */

@@ -95,7 +95,7 @@ function Notice(props: { text: string; step?: keyof typeof STEPS; onDismiss?: ()
       {step && (
         <Button label={STEPS[step]} onPress={() => navigation.navigate('encryption', { step })} />
       )}
-      {onDismiss && <IconButton icon="close" label={strings.dismiss} onPress={onDismiss} />}
+      {onDismiss && <IconButton icon="close" label={strings.hints.dismiss} onPress={onDismiss} />}
     </View>
   );
 }

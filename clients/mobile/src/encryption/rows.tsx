@@ -47,7 +47,7 @@ export function EncryptionRows({ conversation }: { conversation: Conversation })
     <>
       <Row
         icon="lock"
-        title={strings.endToEndEncrypted}
+        title={strings.encrypted}
         detail={`${isGroup ? strings.membersRead : direct} ${strings.serverSees}`}
       />
       {(isGroup || userId) && (

@@ -117,7 +117,7 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   if (preview.value === undefined || (isGuest && isAccepted)) return <Spinner />;
   if (isGuest) return <SwitchAccount link={link} url={url} text={strings.guestNote} />;
   const { memberCount, encrypted, pictureUrl } = preview.value;
-  const name = preview.value.name || (encrypted ? strings.endToEndEncrypted : strings.conversation);
+  const name = preview.value.name || (encrypted ? strings.encrypted : strings.conversation);
   return (
     <Form>
       <Hero

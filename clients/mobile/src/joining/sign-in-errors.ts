@@ -10,7 +10,7 @@ export function describeSignInError(error: unknown): string {
   const minutes = Math.ceil(retryAfterMs / 60_000);
   if (sso) return strings.useProvider;
   if (approval === 'full') return strings.approvalsFull(limit);
-  if (approval === 'rejected') return strings.approvalRejected;
+  if (approval === 'rejected') return strings.approvalStates.rejected;
   if ('imported' in metadata) return strings.importUnlinked;
   if (reason === 'RATE_LIMITED' && minutes > 1) return strings.tooManyAttempts(minutes);
   if (reason === 'WEAK_PASSWORD' && rule === 'common') return strings.commonPassword;

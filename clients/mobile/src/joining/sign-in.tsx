@@ -153,7 +153,7 @@ function NextStep(props: NextStepProps) {
       <Step
         title={strings.waitingForApproval}
         url={url}
-        hint={strings.approvalWaiting}
+        hint={strings.approvalStates.waiting}
         submit={strings.backToSignIn}
         onSubmit={onRestart}
         onBack={onRestart}

@@ -46,7 +46,7 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
           <Label size="title" numberOfLines={1} style={{ flexShrink: 1 }}>
             {title}
           </Label>
-          {info.encrypted && <Mark icon="lock" label={strings.endToEndEncrypted} />}
+          {info.encrypted && <Mark icon="lock" label={strings.encrypted} />}
           {muted && <Mark icon="bellOff" label={strings.muted} />}
           {timeMs > 0 && (
             <Label
@@ -68,7 +68,7 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
           {(unread > 0 || row.markedUnread) && (
             <Badge
               text={unread > 99 ? '99+' : String(unread || '')}
-              label={unread > 0 ? strings.unreadCount(unread) : strings.unread}
+              label={unread > 0 ? strings.unreadCount(unread) : strings.views.unread}
               color={muted ? 'muted' : 'accent'}
             />
           )}
@@ -105,7 +105,7 @@ function usePreview({ kind, last, draft, typing }: ConversationRow): [string, Co
   const isGroup = kind === 'group';
   if (typing.length > 0) return [isGroup ? strings.isTyping(name) : strings.typing, 'accent'];
   if (draft) return [strings.draft(draft), 'danger'];
-  if (last === undefined) return [strings.noMessagesYet, 'muted'];
+  if (last === undefined) return [strings.noMessages, 'muted'];
   const text = summarize(last);
   return [isGroup ? prefixSender(last.mine ? strings.youName : name, text) : text, 'muted'];
 }

@@ -16,9 +16,9 @@ import { ListRow } from './list-row.tsx';
 /** The largest window that the SDK returns. */
 const ROWS_MAX = 200;
 const FILTERS = [
-  ['all', strings.all],
-  ['unread', strings.unread],
-  ['groups', strings.groups],
+  ['all', strings.filters.all],
+  ['unread', strings.views.unread],
+  ['groups', strings.filters.groups],
   ['archived', strings.archived],
 ] as const;
 
@@ -35,7 +35,7 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
   const hint = isUnfiltered && !isGuest ? strings.emptyListHint : strings.emptyFilterHint;
   return (
     <Screen>
-      <Header title={strings.chats}>
+      <Header title={strings.views.chats}>
         {!isGuest && (
           <IconButton
             icon="search"

@@ -147,7 +147,7 @@ function StagedItem({ file, uri, thumbnailUri, onRemove }: DraftFile & { onRemov
         </View>
       )}
       <View style={{ alignItems: 'center' }}>
-        <IconButton icon="close" label={strings.removeFile(name)} onPress={onRemove} />
+        <IconButton icon="close" label={strings.leaveOut(name)} onPress={onRemove} />
         {image !== undefined && durationMs !== undefined && (
           <Label size="small">{formatDuration(durationMs)}</Label>
         )}

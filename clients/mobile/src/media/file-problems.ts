@@ -24,10 +24,10 @@ export function describeFileFailure(failure: {
 }): string | undefined {
   const { reason, metadata: { cause = '', limit, max, field } = {} } = failure;
   const size = formatSize(Number(max ?? 0));
-  if (reason === 'PAYLOAD_TOO_LARGE' && field === 'sizeBytes') return strings.fileTooLarge(size);
+  if (reason === 'PAYLOAD_TOO_LARGE' && field === 'sizeBytes') return strings.limits.fileSize(size);
   if (reason === 'QUOTA_EXCEEDED' && /^(disk|server|application)$/.test(limit ?? ''))
     return strings.serverStorageFull;
-  if (reason === 'QUOTA_EXCEEDED' && max && !limit) return strings.storageQuotaFull(size);
+  if (reason === 'QUOTA_EXCEEDED' && max && !limit) return strings.limits.account(size);
   return (strings.fileCauses as Readonly<Record<string, string | undefined>>)[cause];
 }
 

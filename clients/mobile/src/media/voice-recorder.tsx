@@ -106,7 +106,7 @@ export function useRecorder(staged: StagedFiles): Recorder {
 }
 
 export function RecordButton({ recorder }: { recorder: Recorder }) {
-  return <IconButton icon="microphone" label={strings.recordVoice} onPress={recorder.start} />;
+  return <IconButton icon="microphone" label={strings.speak} onPress={recorder.start} />;
 }
 
 export function RecordingBar({ recorder, onSend }: { recorder: Recorder; onSend: () => void }) {

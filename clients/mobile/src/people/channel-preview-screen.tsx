@@ -38,7 +38,7 @@ export function ChannelPreviewScreen({ navigation, route }: ScreenProps<'channel
         onBack={navigation.goBack}
       />
       {channel === undefined && <RequestStatus request={request} />}
-      {channel && shown.length === 0 && <Note text={strings.noMessagesYet} />}
+      {channel && shown.length === 0 && <Note text={strings.noMessages} />}
       <LinkProvider>
         <FlatList
           inverted

@@ -19,6 +19,13 @@ import { useRowAction } from './use-row-action.ts';
 export const TEXT_FIELDS = { name: 100, description: 500, topic: 250 } as const;
 type TextField = keyof typeof TEXT_FIELDS;
 
+const TITLES = { ...strings.editGroup, topic: strings.editTopic };
+const LABELS = {
+  name: strings.nameField,
+  description: strings.description,
+  topic: strings.channelTopic,
+};
+
 export function EditGroup({ conversation }: { conversation: Conversation }) {
   const info = useInfo(conversation);
   const me = useMe();
@@ -30,7 +37,7 @@ export function EditGroup({ conversation }: { conversation: Conversation }) {
   const canSetTopic = !info.encrypted && hasRight(info, me, 'membersCanSetTopic');
   if (!isManager && !canSetTopic) return null;
   const renderField = (name: TextField) => (
-    <Row icon="edit" title={strings.editGroup[name]} onPress={() => setField(name)} />
+    <Row icon="edit" title={TITLES[name]} onPress={() => setField(name)} />
   );
   return (
     <Section>
@@ -120,9 +127,9 @@ function TextSheet({
     onClose();
   };
   return (
-    <Sheet title={strings.editGroup[field]} onClose={onClose}>
+    <Sheet title={TITLES[field]} onClose={onClose}>
       <Field
-        label={strings.groupFields[field]}
+        label={LABELS[field]}
         ref={input}
         autoFocus={!isAndroid}
         autoCorrect

@@ -110,7 +110,7 @@ function MemberRow({ member, onPress }: { member: ListedMember; onPress: () => v
       end={
         role !== 'member' && (
           <Label size="small" color="muted">
-            {strings.roles[role]}
+            {role === 'guest' ? strings.guestBadge : strings.roles[role]}
           </Label>
         )
       }

@@ -37,7 +37,7 @@ export function MemberMenu({ conversation, userId, choices, onClose }: MemberMen
       <Sheet title={strings.askRemoveMember(name)} onClose={onClose}>
         <Label color="muted">{strings.askRemoveMemberMore}</Label>
         <ErrorText text={error} />
-        <Button label={strings.remove} kind="danger" isBusy={isBusy} onPress={remove} />
+        <Button label={strings.removeMember} kind="danger" isBusy={isBusy} onPress={remove} />
       </Sheet>
     );
   return (

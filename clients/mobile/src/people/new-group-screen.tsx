@@ -53,7 +53,7 @@ export function NewGroupScreen({ navigation }: ScreenProps<'newGroup'>) {
       {(canEncrypt || isDefault || isEncrypted) && (
         <SwitchRow
           icon="lock"
-          title={strings.endToEndEncrypted}
+          title={strings.encrypted}
           detail={strings.encryptGroupNote}
           value={isEncrypted}
           onChange={setChoice}

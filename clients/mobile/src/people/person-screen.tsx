@@ -32,7 +32,7 @@ export function PersonScreen({ navigation, route }: ScreenProps<'person'>) {
   const canMessage = me.kind !== 'guest' && (user?.kind === 'person' || user?.kind === 'bot');
   return (
     <Screen>
-      <Header title={strings.profile} onBack={navigation.goBack} />
+      <Header title={strings.profileHeading} onBack={navigation.goBack} />
       <ScrollView>
         <Hero id={userId} peer={userId} name={name} title={name} lines={lines} />
         <Section>

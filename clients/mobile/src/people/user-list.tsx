@@ -44,7 +44,7 @@ export function UserList({
   const isContact = ({ userId }: User): boolean => contacts.get(userId) === 'friend';
   const sections = [
     { key: strings.picked, data: query === '' ? picked : [] },
-    { key: strings.contacts, data: users.filter(isContact) },
+    { key: strings.audiences.contacts, data: users.filter(isContact) },
     { key: strings.peopleTitle, data: users.filter((user) => !isContact(user)) },
   ];
   const note = {

@@ -42,7 +42,7 @@ export function SearchScreen({ navigation, route }: ScreenProps<'search'>) {
       if (info) return info.encrypted ? strings.searchedLocally : '';
       return client.encrypted ? strings.searchReachesServer : '';
     }
-    if (found.state === 'failed') return strings.messageSearchFailed;
+    if (found.state === 'failed') return strings.searchFailed;
     if (found.state === 'searching' || found.hasMore)
       return isLive ? strings.looking : strings.searchOffline;
     if (found.incomplete) return strings.searchIncomplete;

@@ -34,7 +34,7 @@ export function DeleteAccountScreen({ navigation }: ScreenProps<'deleteAccount'>
   );
   return (
     <Screen>
-      <Header title={strings.deleteAccount} onBack={() => navigation.goBack()} />
+      <Header title={strings.settingsPages.deletion} onBack={() => navigation.goBack()} />
       {proof.value !== undefined ? (
         <DeleteForm proof={proof.value} />
       ) : proof.errorText === undefined ? (

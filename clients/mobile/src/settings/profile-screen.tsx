@@ -45,7 +45,7 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
   const prose = { autoCapitalize: 'sentences', autoCorrect: true } as const;
   return (
     <Screen>
-      <Header title={strings.editProfile} onBack={() => navigation.goBack()} />
+      <Header title={strings.profile.edit} onBack={() => navigation.goBack()} />
       <Form>
         <View style={{ alignItems: 'center' }}>
           <Avatar id={me.userId} name={getName(me)} picture={me.pictureMediaId} size={104} />
@@ -58,7 +58,7 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
           )}
           {me.pictureMediaId ? (
             <Button
-              label={strings.removePhoto}
+              label={strings.removePicture}
               onPress={() => run(() => client.me.update({ pictureMediaId: '' }), 'photo')}
             />
           ) : null}
@@ -66,7 +66,10 @@ export function ProfileScreen({ navigation }: ScreenProps<'profile'>) {
         {picker.element}
         {field('displayName', strings.yourName, { autoComplete: 'name', autoCapitalize: 'words' })}
         {field('statusText', strings.profileStatus, prose)}
-        {field('title', strings.profileTitle, { ...prose, placeholder: strings.profileTitleHint })}
+        {field('title', strings.profile.title, {
+          ...prose,
+          placeholder: strings.profile.titleHint,
+        })}
         {me.kind !== 'guest' &&
           field('username', strings.username, { note: strings.newUsernameNote })}
         <ErrorText text={error} />

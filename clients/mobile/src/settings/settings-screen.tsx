@@ -45,7 +45,7 @@ export function SettingsScreen({ navigation }: ScreenProps<'settings'>) {
           end={<Icon name="forward" color="muted" size={18} />}
           onPress={() => navigation.navigate('profile')}
         />
-        <Section title={strings.privacy}>
+        <Section title={strings.settingsPages.privacy}>
           <PrivacyRows />
           <Row
             icon="block"
@@ -88,7 +88,7 @@ export function SettingsScreen({ navigation }: ScreenProps<'settings'>) {
           />
           <Row
             icon="trash"
-            title={strings.deleteAccount}
+            title={strings.settingsPages.deletion}
             {...(hasFeature('erasure')
               ? { kind: 'danger', onPress: () => navigation.navigate('deleteAccount') }
               : { detail: strings.askAdminToDelete })}

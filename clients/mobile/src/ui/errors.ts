@@ -5,7 +5,8 @@ import { strings } from '../i18n/strings.ts';
 
 export function describeReason(reason: Reason, detail: string = reason): string {
   if (reason === 'CONVERSATION_CLOSED') return strings.thisConversationIsReadOnly;
-  return strings.reasons[reason] ?? strings.requestFailed(detail);
+  if (reason === 'USERNAME_TAKEN') return strings.usernameTaken;
+  return strings.reasons[reason] ?? strings.chatReasons[reason] ?? strings.requestFailed(detail);
 }
 
 export function describeError(error: unknown): string {

@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
+import { readMessages } from '../../../i18n/read-messages.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { formatSize } from '../text/file-size.ts';
-import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
-import { compileLanguage, ENGLISH } from './english.ts';
+import { compileCatalog, compileWithEnglish } from '@parley/sdk/portable/i18n/catalog';
 import { matchLanguage } from '@parley/sdk/portable/i18n/languages';
 import { setLanguage, strings, type Translation } from './strings.ts';
 
+function compileLanguage(language: string, catalog = readMessages('components', language)): object {
+  return compileWithEnglish(language, catalog, readMessages('components', 'en'));
+}
+
 function select(language: string, overrides?: Translation): void {
-  const text = readFileSync(new URL(`messages/${language}.json`, import.meta.url), 'utf8');
-  setLanguage(
-    language,
-    undefined,
-    compileLanguage(language, JSON.parse(text) as object),
-    overrides,
-  );
+  setLanguage(language, undefined, compileLanguage(language), overrides);
 }
 
 describe('strings', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { getFileKind, formatDuration, describeFiles } from './file-kind.ts';
 import { formatSize } from '../text/file-size.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { setLanguage } from '../i18n/strings.ts';
 
 describe('file descriptions', () => {

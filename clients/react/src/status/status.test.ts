@@ -8,7 +8,7 @@ import {
   computeStatus,
   statusText,
 } from './status.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { setLanguage, strings } from '../i18n/strings.ts';
 
 const LIVE = {

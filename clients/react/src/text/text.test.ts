@@ -4,7 +4,7 @@ import { REASONS } from '@parley/sdk';
 import { countCodePoints } from '@parley/sdk/portable/text/text-cleanup';
 import { isOnlyEmoji } from './emoji.ts';
 import { getReason, describeReason } from './reason-text.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { setLanguage } from '../i18n/strings.ts';
 
 describe('emoji-only messages', () => {

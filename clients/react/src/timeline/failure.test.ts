@@ -3,7 +3,7 @@ import type { MessageRef, MessageRow, Reason, SendState } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { isEditable } from '@parley/sdk/internal';
 import { getFailure } from './failure.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { setLanguage } from '../i18n/strings.ts';
 
 const ROW: MessageRow = {

@@ -3,7 +3,7 @@ import type { ServiceRow } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { getNamedUsers } from '@parley/sdk/internal';
 import { formatServiceRow } from './service-text.ts';
-import { ENGLISH } from '../i18n/english.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import { setLanguage } from '../i18n/strings.ts';
 
 const getName = (id: string): string => id.toUpperCase();

@@ -28,9 +28,9 @@ export function ForgotPassword({ auth, username, onBack }: ForgotPasswordProps):
     );
   return (
     <AuthForm
-      title={strings.forgotten}
+      title={strings.forgotPassword}
       text={strings.forgottenMore}
-      act={strings.sendLink}
+      act={strings.sendResetLink}
       onBack={onBack}
       submit={async (form) => {
         const account = readField(form, 'account');
@@ -39,7 +39,7 @@ export function ForgotPassword({ auth, username, onBack }: ForgotPasswordProps):
       }}
     >
       <Field
-        label={strings.usernameOrEmail}
+        label={strings.usernameOrEmailAddress}
         name="account"
         autoComplete="username"
         defaultValue={username}

@@ -9,11 +9,11 @@ import {
   readUsernameParam,
 } from '@parley/sdk/internal';
 import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
-import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
 import { setLanguage } from '@parley/react/internal/i18n/strings.ts';
-import messages from '../i18n/messages/en.json' with { type: 'json' };
+import { readMessages } from '../../../i18n/read-messages.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 
-setLanguage('en', undefined, ENGLISH, compileCatalog('en', messages));
+setLanguage('en', undefined, ENGLISH, compileCatalog('en', readMessages('web', 'en')));
 
 const ENTRY: SignInValues = {
   mode: 'sign-up',

@@ -55,7 +55,7 @@ export function validateForm({
 /** Returns undefined unless the error is about the approval of a sign-up, or by the identity provider. */
 export function describeApproval(error: unknown): string | undefined {
   const { approval = '', limit = '', sso } = getMetadata(error);
-  if (sso) return strings.signInElsewhere;
+  if (sso) return strings.signInSso;
   return approval === 'full' ? strings.approvalsFull(limit) : strings.approvalStates[approval];
 }
 

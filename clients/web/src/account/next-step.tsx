@@ -53,7 +53,7 @@ export function NextStep({ auth, step, onSignedIn, onNextStep, onBack }: NextSte
       <AuthForm
         title={strings.checkMail}
         text={strings.codeSent(step.email)}
-        act={strings.goOn}
+        act={strings.continue}
         onBack={onBack}
         submit={submit}
       >
@@ -65,7 +65,7 @@ export function NextStep({ auth, step, onSignedIn, onNextStep, onBack }: NextSte
     <AuthForm
       title={isNew ? strings.setUpFactor : strings.secondFactor}
       text={isNew ? strings.setUpFactorMore : strings.secondFactorMore}
-      act={strings.goOn}
+      act={strings.continue}
       onBack={onBack}
       submit={submit}
     >

@@ -43,7 +43,7 @@ export function ProviderButton({
         autoFocus={isAlone}
         onClick={() => run(go)}
       >
-        <bdi>{name === '' ? strings.signInElsewhere : strings.signInWith(name)}</bdi>
+        <bdi>{name === '' ? strings.signInSso : strings.signInWith(name)}</bdi>
       </button>
       <ErrorMessage text={error} />
     </>

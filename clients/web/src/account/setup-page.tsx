@@ -270,7 +270,7 @@ function SignupField({ fixed }: { readonly fixed: string | undefined }): ReactNo
 function toFieldError(error: unknown): readonly [field: string, text: string] {
   const field = getInvalidField(error);
   if (getReason(error) === 'WEAK_PASSWORD') return ['password', describePasswordError(error)];
-  if (getReason(error) === 'USERNAME_TAKEN') return ['username', strings.setupUsernameTaken];
+  if (getReason(error) === 'USERNAME_TAKEN') return ['username', strings.usernameTaken];
   if (field === 'username') return [field, strings.badUsername];
   if (field === 'name' || field === 'displayName') return [field, strings.setupBadName];
   throw error;

@@ -45,7 +45,7 @@ export function SignInAlternatives(props: SignInAlternativesProps): ReactNode {
         className="link-button"
         onClick={terms.emails ? forgotten : () => setHasHint(true)}
       >
-        {strings.forgotten}
+        {strings.forgotPassword}
       </button>
       {hasHint && (
         <span className="gate-notice" role="alert">

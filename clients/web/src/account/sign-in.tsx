@@ -318,7 +318,7 @@ function Fields(props: FieldsProps): ReactNode {
       )}
       <Field
         key={String(isAwaited)}
-        label={isNew ? strings.username : strings.usernameOrEmail}
+        label={isNew ? strings.username : strings.usernameOrEmailAddress}
         name="username"
         autoComplete="username"
         defaultValue={username}

@@ -44,7 +44,7 @@ export function VerifyEmail({ auth, email: first, password, onDone }: VerifyEmai
     if (!hasStarted.current) void sendCode(first);
     hasStarted.current = true;
   });
-  const shared = { act: strings.goOn, onBack: onDone, backLabel: strings.skipEmail };
+  const shared = { act: strings.continue, onBack: onDone, backLabel: strings.skipEmail };
   if (progress.is === 'editing')
     return (
       <AuthForm

@@ -48,7 +48,7 @@ function Prompt({ id, children }: { id: string; children: ReactNode }): ReactNod
   return (
     <div className="ask" role="group" aria-label={strings.encryption}>
       <p>
-        {strings.notEncrypted} <span className="ask-more">{strings.encryptInDetails}</span>
+        {strings.chatNotEncrypted} <span className="ask-more">{strings.encryptInDetails}</span>
       </p>
       <button type="button" className="link-button" onClick={dismiss}>
         {strings.close}

@@ -30,7 +30,7 @@ function RecoverySection(): ReactNode {
   const [isMade, setMade] = useState(false);
   return (
     <section className="section" aria-labelledby="recovery-title">
-      <h3 id="recovery-title">{strings.recoveryCode}</h3>
+      <h3 id="recovery-title">{strings.recoveryKey}</h3>
       {isMade ? (
         <NewRecoveryCode />
       ) : (

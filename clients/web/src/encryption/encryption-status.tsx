@@ -25,7 +25,11 @@ export function EncryptionStatus({ conversation }: { conversation: Conversation 
     <section className="section" aria-labelledby="encryption-title">
       <h3 id="encryption-title" className="with-icon">
         <Icon name={info.encrypted ? 'lock' : 'unlocked'} size={16} />
-        {info.encrypted ? strings.encrypted : isOpen ? strings.encryption : strings.notEncrypted}
+        {info.encrypted
+          ? strings.encrypted
+          : isOpen
+            ? strings.encryption
+            : strings.chatNotEncrypted}
       </h3>
       {info.encrypted ? (
         <>

@@ -20,7 +20,7 @@ export function RecoverySheet({ onClose }: { onClose: () => void }): ReactNode {
   const { phase } = useEncryption();
   return (
     <Sheet
-      title={strings.recoveryCode}
+      title={strings.recoveryKey}
       close={onClose}
       foot={
         <button type="button" className="button primary" onClick={onClose}>

@@ -25,7 +25,7 @@ export function RecoveryPrompt({ children }: { children: ReactNode }): ReactNode
 function InvalidatedBanner(): ReactNode {
   const show = useEncryptionSheet();
   return (
-    <div className="ask" role="group" aria-label={strings.recoveryCode}>
+    <div className="ask" role="group" aria-label={strings.recoveryKey}>
       <p>
         {strings.codeEnded} <span className="ask-more">{strings.codeEndedMore}</span>
       </p>
@@ -50,7 +50,7 @@ function RecoveryBanner({
   );
   if (!hasSecrets) return children;
   return (
-    <div className="ask" role="group" aria-label={strings.recoveryCode}>
+    <div className="ask" role="group" aria-label={strings.recoveryKey}>
       <p>{strings.askRecovery}</p>
       <button type="button" className="link-button" onClick={onDismiss}>
         {strings.noThanks}

@@ -28,7 +28,7 @@ export interface UnlockSheetProps {
 export function UnlockSheet({ onClose, scanned }: UnlockSheetProps): ReactNode {
   return (
     <Sheet
-      title={strings.unlockTitle}
+      title={strings.unlock}
       close={onClose}
       foot={
         scanned === undefined ? (
@@ -54,7 +54,7 @@ function LinkWithScanned({ code, onCancel }: { code: string; onCancel: () => voi
     <InlineConfirm
       question={strings.askScanned}
       follows={strings.askScannedMore}
-      yes={strings.continueLinking}
+      yes={strings.continue}
       isHarmless
       onCancel={onCancel}
       onConfirm={() => setConfirmed(true)}
@@ -77,7 +77,7 @@ export function Unlock(): ReactNode {
       {isOnlyDevice && !hasRecovery && <p>{strings.resetWithoutCode}</p>}
       {way === 'recovery' && (
         <CodeForm
-          label={strings.recoveryCode}
+          label={strings.recoveryKey}
           note={strings.recoveryCodeHint}
           act={strings.unlock}
           wrong={strings.wrongRecoveryCode}

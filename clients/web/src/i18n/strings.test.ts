@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { compileCatalog, mergeStrings } from '@parley/sdk/portable/i18n/catalog';
-import { ENGLISH } from '@parley/react/internal/i18n/english.ts';
+import { readMessages } from '../../../i18n/read-messages.ts';
+import { ENGLISH } from '../../../i18n/testing.ts';
 import type { Messages } from './console.gen.ts';
 import deAdmin from './console/de.json' with { type: 'json' };
 import enAdmin from './console/en.json' with { type: 'json' };
 import { loadCatalog } from './load-catalog.ts';
-import en from './messages/en.json' with { type: 'json' };
 import { resolveLocale } from './strings.ts';
 
 const SOURCES = ['..', '../../../react/src', '../../../sdk/src/internal'].map((path) =>
@@ -54,9 +54,10 @@ describe('languages', () => {
       'utf8',
     );
     const readers = code + summary.replaceAll('labels.', 'strings.');
-    const unused = Object.keys({ ...ENGLISH, ...compileCatalog('en', en) }).filter(
-      (name) => !new RegExp(`strings\\.${name}\\b`).test(readers),
-    );
+    const unused = Object.keys({
+      ...ENGLISH,
+      ...compileCatalog('en', readMessages('web', 'en')),
+    }).filter((name) => !new RegExp(`strings\\.${name}\\b`).test(readers));
     // The formatter, the element's frame and the service worker read these by name.
     assert.deepEqual(unused, [
       'grammar',

@@ -60,7 +60,7 @@ export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode 
           </p>
         </div>
         <button type="submit" className="button danger" disabled={isRunning}>
-          {isRunning ? strings.deletingAccount : strings.deleteAccount}
+          {isRunning ? strings.deletingAccount : strings.deleteAccountPermanently}
         </button>
       </form>
     </>

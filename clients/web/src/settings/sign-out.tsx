@@ -51,7 +51,7 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
   return (
     <InlineConfirm
       question={strings.askSignOut}
-      follows={props.isGuest ? strings.askSignOutGuest : follows}
+      follows={props.isGuest ? strings.askLeaveGuest : follows}
       yes={strings.signOut}
       no={strings.stay}
       onCancel={cancel}

@@ -179,7 +179,7 @@ function FactorList({ factors, remove }: FactorListProps): ReactNode {
             <button
               type="button"
               className="button small danger"
-              aria-label={strings.removeFactor(name)}
+              aria-label={strings.removeKeyHolderNamed(name)}
               onClick={() => remove(factor)}
             >
               {strings.remove}
