@@ -6,13 +6,12 @@ import { createHash, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UserHint } from '../core/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
-import { ParleyError, toParleyError } from '../core/errors.ts';
+import { ParleyError } from '../core/errors.ts';
 import type { Logger, Metered, MetricSample } from '../core/observe.ts';
 import type { SlowOperation } from '../core/slow-log.ts';
 import { splitIds, joinIds } from '../api/sync/changes.ts';
 import { computeLoad, type GatewayAddress } from '../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
-import { DecodeError } from '../proto/decode-error.ts';
 import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import type { FindHopsRequest, FindHopsResponse } from '../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
@@ -36,6 +35,7 @@ import type { ClusterHandlers } from './admin-service.ts';
 import {
   DEFAULT_REPLICAS,
   buildClusterView,
+  describeUnreachable,
   type ClusterView,
   type NodeResult,
 } from './cluster-view.ts';
@@ -543,7 +543,7 @@ export class ClusterService implements ClusterHandlers {
     const { config } = this.#options;
     const { nodeId } = config;
     const others = (await this.#queryAllNodes()).flatMap(({ node, answer }) =>
-      node === nodeId || typeof answer === 'string' ? [] : [answer.state],
+      node === nodeId || 'unreachable' in answer ? [] : [answer.state],
     );
     for (const role of ['gateway', 'broker'] as const) {
       if (!hasRole(config, role)) continue;
@@ -560,7 +560,7 @@ export class ClusterService implements ClusterHandlers {
     const results = await this.#queryAllNodes();
     const view = buildClusterView(results);
     // An unreachable node would make the caller wait for a second timeout.
-    const isUnreachable = results.some(({ answer }) => typeof answer === 'string');
+    const isUnreachable = results.some(({ answer }) => 'unreachable' in answer);
     if (isUnreachable || view.shards.every(({ leader }) => leader !== 0)) return view;
     await sleep(TRANSFER_MS);
     return buildClusterView(await this.#queryAllNodes());
@@ -572,7 +572,7 @@ export class ClusterService implements ClusterHandlers {
     return Promise.all(
       nodes.map(async (node) => {
         const requestedMs = nowMs();
-        const answer = await this.getCalls(node).getNode({}).catch(describeError);
+        const answer = await this.getCalls(node).getNode({}).catch(describeUnreachable);
         return {
           node,
           address: addresses.get(node) ?? '',
@@ -621,13 +621,6 @@ function startingError(): ParleyError {
 
 function nodeHasRole({ roles }: { readonly roles: readonly string[] }, role: Role): boolean {
   return roles.length === 0 || roles.includes(role);
-}
-
-/** A newer version may send fields that this version cannot decode. */
-function describeError(error: unknown): string {
-  return error instanceof DecodeError
-    ? 'it runs an incompatible version'
-    : toParleyError(error).message;
 }
 
 /** Returns undefined if the work fails or times out. */

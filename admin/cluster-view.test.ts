@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { NodeReport, NodeState, Replica } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { buildClusterView, type NodeResult } from './cluster-view.ts';
+import { buildClusterView, describeUnreachable, type NodeResult } from './cluster-view.ts';
 
 /** Builds the report of a node that leads the given shards (out of four). Node 3 is two entries behind on each of them. */
 function nodeResult(
@@ -26,7 +27,10 @@ function nodeResult(
 
 describe('the cluster as one node sees it', () => {
   it("is assembled from each leader's report, including information about unresponsive nodes", () => {
-    const unreachable = { ...nodeResult(3, []), answer: 'no response from host-3' };
+    const unreachable = {
+      ...nodeResult(3, []),
+      answer: describeUnreachable(new ParleyError('DEADLINE', 'no response from host-3')),
+    };
     const { nodes, shards } = buildClusterView([
       nodeResult(1, [0, 1]),
       nodeResult(2, [2]),
@@ -48,19 +52,22 @@ describe('the cluster as one node sees it', () => {
 
   it('identifies an unreachable leader through its followers', () => {
     const follower = nodeResult(1, []);
-    assert.ok(typeof follower.answer !== 'string');
+    assert.ok('replicas' in follower.answer);
     const replicas = follower.answer.replicas.map((replica) => ({ ...replica, leader: 2 }));
     const answer = { ...follower.answer, replicas };
     const { nodes, shards } = buildClusterView([
       { ...follower, answer },
-      { ...nodeResult(2, []), answer: 'no response from host-2' },
+      {
+        ...nodeResult(2, []),
+        answer: describeUnreachable(new ParleyError('DEADLINE', 'no response from host-2')),
+      },
     ]);
     assert.deepEqual([shards[0]?.leader, nodes[1]?.shardsLed], [2, 4]);
   });
 
   it('does not name a leader that reports that it no longer leads', () => {
     const follower = nodeResult(1, []);
-    assert.ok(typeof follower.answer !== 'string');
+    assert.ok('replicas' in follower.answer);
     const replicas = follower.answer.replicas.map((replica) => ({ ...replica, leader: 2 }));
     const answer = { ...follower.answer, replicas };
     const { shards } = buildClusterView([{ ...follower, answer }, nodeResult(2, [0, 1, 2])]);

@@ -1,13 +1,23 @@
 /** Assembles a view of the whole cluster from each node's report on itself and the shards that it leads. */
+import { toParleyError } from '../core/errors.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
+import { DecodeError } from '../proto/decode-error.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
+
+const UNREACHABLE_REASONS = ['no-response', 'untrusted', 'certificate', 'version'] as const;
+export type UnreachableReason = (typeof UNREACHABLE_REASONS)[number];
+
+interface Unreachable {
+  readonly unreachable: string;
+  readonly unreachableReason: UnreachableReason;
+}
 
 /** The result of querying one node. */
 export interface NodeResult {
   readonly node: number;
   readonly address: string;
   /** The response, or the reason why the node did not respond. */
-  readonly answer: Plain<pb.NodeReport> | string;
+  readonly answer: Plain<pb.NodeReport> | Unreachable;
   /** When the request was sent and the response was received, according to the querying node's clock. */
   readonly askedMs: number;
   readonly answeredMs: number;
@@ -20,6 +30,15 @@ export interface ClusterView {
 
 /** The replica count to assume if a node does not report `cluster_replicas`. */
 export const DEFAULT_REPLICAS = 3;
+
+/** Converts the error of a call to a node. */
+export function describeUnreachable(thrown: unknown): Unreachable {
+  if (thrown instanceof DecodeError)
+    return { unreachable: 'it runs an incompatible version', unreachableReason: 'version' };
+  const { message, details } = toParleyError(thrown);
+  const reason = UNREACHABLE_REASONS.find((each) => each === details['cause']);
+  return { unreachable: message, unreachableReason: reason ?? 'no-response' };
+}
 
 export function buildClusterView(results: readonly NodeResult[]): ClusterView {
   const shards = collectShards(results);
@@ -34,7 +53,7 @@ export function buildClusterView(results: readonly NodeResult[]): ClusterView {
       entriesBehind: behind.reduce((sum, { entriesBehind }) => sum + entriesBehind, 0),
       shardsLed: shards.filter(({ leader }) => leader === node).length,
     };
-    if (typeof answer === 'string') return { ...seen, unreachable: answer };
+    if ('unreachable' in answer) return { ...seen, ...answer };
     const { state, replicas } = answer;
     return {
       ...seen,
@@ -50,11 +69,11 @@ function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[]
   const shards = new Map<number, Plain<pb.ClusterShard>>();
   const reporting = new Set(
     results.flatMap(({ node, answer }) =>
-      typeof answer === 'string' || answer.replicas.length === 0 ? [] : [node],
+      'unreachable' in answer || answer.replicas.length === 0 ? [] : [node],
     ),
   );
   for (const { node, answer } of results) {
-    if (typeof answer === 'string') continue;
+    if ('unreachable' in answer) continue;
     for (const { shard, leader, stopped, followers } of answer.replicas) {
       const known = shards.get(shard) ?? { shard, leader: 0, stoppedNodes: [], followers: [] };
       const stoppedNodes = stopped ? [...known.stoppedNodes, node] : known.stoppedNodes;

@@ -194,17 +194,20 @@ export function findLogProblems(
   }));
   if (engine?.trouble !== undefined)
     found.push({
+      reason: 'log-engine',
       what: `cannot use the log engine: ${engine.trouble}`,
       advice: 'start the engine, or correct PARLEY_LOG_URL; sends resume automatically',
     });
   if (count('lost') > 0)
     found.push({
+      reason: 'log-engine',
       what: `has messages in ${count('lost')} shards that the log engine has lost`,
       advice:
         'restore the engine’s data, or stop all nodes and abandon the engine with parley recover --force',
     });
   if (count('lacking') > 0)
     found.push({
+      reason: 'log-engine',
       what: `is missing entries in ${count('lacking')} shards that the log engine no longer has`,
       advice:
         'start another node that stores these shards, or check that the snapshots are readable',

@@ -9,9 +9,18 @@ import type { ProviderFailure } from '../services/accounts/identity/sign-in/prov
 import type { Config } from '../platform/config/config-table.ts';
 import { decodeTextFile } from '../core/decode-text.ts';
 
+/** The values of `Trouble.reason`. */
+export type ProblemReason =
+  | 'log-engine'
+  | 'database'
+  | 'search-engine'
+  | 'search-index'
+  | 'earlier-version';
+
 export interface Problem {
   readonly what: string;
   readonly advice: string;
+  readonly reason?: ProblemReason;
 }
 
 /** How far back to look for slow disk syncs. */
@@ -91,6 +100,7 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
   {
     metric: 'parley_search_engine_failing',
     above: 0,
+    reason: 'search-index',
     what: 'cannot open, create or delete a search index',
     advice:
       'find the cause in the log under "search index maintenance is delayed"; messaging is not affected',
@@ -110,7 +120,7 @@ export function findProblems(
 ): readonly Problem[] {
   const found = BOUNDS.filter(({ metric, above }) =>
     samples.some(({ name, value }) => name === metric && value > above),
-  ).map(({ what, advice }) => ({ what, advice }));
+  ).map(({ what, advice, reason }): Problem => ({ what, advice, ...(reason && { reason }) }));
   const syncs = slow.filter(({ what }) => what === 'disk').map(({ tookMs }) => tookMs);
   const longestMs = Math.max(0, ...syncs);
   if (syncs.length >= SLOW_TIMES_MIN || longestMs >= VERY_SLOW_MS)

@@ -72,9 +72,11 @@ export async function getRunningStatus(
 export async function getStoppedStatus({ dataDir }: Config): Promise<Fields<ServerStatus>> {
   const { usedBytes, freeBytes } = await measureDiskUsage(dataDir);
   const user = findOwnerPid(dataDir);
+  const [stoppedReason, why] = explainStopped(dataDir, user);
   return {
     running: false,
-    notReady: [explainStopped(dataDir, user) + clusterHint(dataDir)],
+    stoppedReason,
+    notReady: [why + clusterHint(dataDir)],
     version: readProgramVersion(),
     processId: user ?? 0,
     dataDir,
@@ -83,12 +85,21 @@ export async function getStoppedStatus({ dataDir }: Config): Promise<Fields<Serv
   };
 }
 
-function explainStopped(dataDir: string, user: number | undefined): string {
+function explainStopped(dataDir: string, user: number | undefined): [reason: string, why: string] {
   if (listNodeDirectories(dataDir).length > 0)
-    return 'this directory belongs to a local cluster ("parley cluster"), and none of its nodes is responding';
+    return [
+      'local-cluster',
+      'this directory belongs to a local cluster ("parley cluster"), and none of its nodes is responding',
+    ];
   if (user !== undefined)
-    return `process ${user} is using this data directory but is not responding: it may be a server that is starting or stopping, or another command`;
+    return [
+      'unresponsive',
+      `process ${user} is using this data directory but is not responding: it may be a server that is starting or stopping, or another command`,
+    ];
   return existsSync(dataDir)
-    ? 'no server is running on this data directory'
-    : 'this data directory does not exist; specify another with --data-dir or PARLEY_DATA_DIR';
+    ? ['no-server', 'no server is running on this data directory']
+    : [
+        'missing-directory',
+        'this data directory does not exist; specify another with --data-dir or PARLEY_DATA_DIR',
+      ];
 }

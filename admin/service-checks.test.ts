@@ -11,7 +11,8 @@ function describeHosts(...problems: (Diagnosis | undefined)[]): string {
     problems.map((problem, i) => ({ host: { url: `postgresql://db${i}:5432/parley` }, problem })),
   );
   assert.ok(diagnosis !== undefined);
-  return describeProblem('PostgreSQL', diagnosis).what;
+  const { what, reason } = describeProblem('PostgreSQL', diagnosis, 'database');
+  return reason === undefined ? what : `${what} [${reason}]`;
 }
 
 describe('the check of a database with several hosts', () => {
@@ -23,6 +24,9 @@ describe('the check of a database with several hosts', () => {
   });
 
   it('reports the database as unusable if there is no primary', () => {
-    assert.match(describeHosts(REFUSED, REFUSED), /^cannot use PostgreSQL: no host/);
+    assert.match(
+      describeHosts(REFUSED, REFUSED),
+      /^cannot use PostgreSQL: no host.* \[database\]$/,
+    );
   });
 });

@@ -14,7 +14,8 @@ import { REAL_CLOCK } from '../platform/system/real-time.ts';
 import { checkRedis } from '../platform/redis/redis-counts.ts';
 import { loadMailer, loadOidcProvider } from '../services/accounts/access/sign-in-adapters.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
-import type { Problem } from './problems.ts';
+import type { Finding } from './health/contract.ts';
+import type { Problem, ProblemReason } from './problems.ts';
 import { checkHistoryTable } from '../platform/data-directory/open-history.ts';
 import {
   checkProxy,
@@ -25,14 +26,14 @@ import {
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */
   readonly service: string;
+  /** Marks the problem if the service is unusable. */
+  readonly reason?: ProblemReason | undefined;
   /** Returns undefined if the service works. */
   readonly run: () => Promise<Diagnosis | readonly Diagnosis[] | undefined>;
 }
 
-type NodeProblem = Problem & { readonly node: number };
-
 interface CheckResults {
-  readonly troubles: readonly NodeProblem[];
+  readonly troubles: readonly Finding[];
   readonly services: readonly string[];
   readonly notes: readonly string[];
 }
@@ -86,8 +87,8 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
   const { postgresUrl, kafkaUrl, redisUrl, mediaS3Url } = config;
   const isGateway = hasRole(config, 'gateway');
   const checks: ServiceCheck[] = [];
-  const add = (service: string, run: ServiceCheck['run']): void =>
-    void checks.push({ service, run });
+  const add = (service: string, run: ServiceCheck['run'], reason?: ProblemReason): void =>
+    void checks.push({ service, run, reason });
   if (!config.outboundProxyUrl.isEmpty()) {
     add('the outbound proxy (PARLEY_OUTBOUND_PROXY_URL)', () =>
       checkProxy(config.outboundProxyUrl.reveal()),
@@ -106,13 +107,20 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
     });
   if (!isGateway && !hasRole(config, 'worker')) return checks;
   if (!postgresUrl.isEmpty())
-    add('PostgreSQL (PARLEY_POSTGRES_URL)', () => checkDatabase({ url: postgresUrl.reveal() }));
+    add(
+      'PostgreSQL (PARLEY_POSTGRES_URL)',
+      () => checkDatabase({ url: postgresUrl.reveal() }),
+      'database',
+    );
   if (!config.postgresStandbyUrl.isEmpty())
-    add('PostgreSQL standbys (PARLEY_POSTGRES_STANDBY_URL)', () =>
-      checkStandbys({
-        primaryUrl: postgresUrl.reveal(),
-        standbyUrl: config.postgresStandbyUrl.reveal(),
-      }),
+    add(
+      'PostgreSQL standbys (PARLEY_POSTGRES_STANDBY_URL)',
+      () =>
+        checkStandbys({
+          primaryUrl: postgresUrl.reveal(),
+          standbyUrl: config.postgresStandbyUrl.reveal(),
+        }),
+      'database',
     );
   if (!kafkaUrl.isEmpty())
     add('Kafka (PARLEY_KAFKA_URL)', async () => {
@@ -120,8 +128,10 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
       return checkKafka(parseKafkaUrl(kafkaUrl.reveal()));
     });
   if (!config.searchUrl.isEmpty())
-    add('the search engine (PARLEY_SEARCH_URL)', () =>
-      checkSearchEngine(config.searchUrl.reveal()),
+    add(
+      'the search engine (PARLEY_SEARCH_URL)',
+      () => checkSearchEngine(config.searchUrl.reveal()),
+      'search-engine',
     );
   if (!mediaS3Url.isEmpty())
     add('the S3 bucket (PARLEY_MEDIA_S3_URL)', async () => {
@@ -191,7 +201,7 @@ function listProxyDestinations(config: Config): (readonly [string, ProxyDestinat
 }
 
 /** Returns a string for advice that does not fail the check. */
-async function runCheck({ service, run }: ServiceCheck): Promise<(Problem | string)[]> {
+async function runCheck({ service, run, reason }: ServiceCheck): Promise<(Problem | string)[]> {
   const late = sleep(CHECK_MS_MAX, diagnoseTimeout(CHECK_MS_MAX), { ref: false });
   const found = await Promise.race([run(), late]).catch(
     (thrown: unknown): Diagnosis => ({
@@ -204,14 +214,19 @@ async function runCheck({ service, run }: ServiceCheck): Promise<(Problem | stri
     .map((diagnosis) =>
       diagnosis.isAdvice === true
         ? `In ${service}, ${diagnosis.cause}: ${diagnosis.fix}.`
-        : describeProblem(service, diagnosis),
+        : describeProblem(service, diagnosis, reason),
     );
 }
 
-/** `parley doctor` lists "cannot use PostgreSQL" as a root cause, so a service that still works is worded differently. */
-export function describeProblem(service: string, { cause, fix, isUsable }: Diagnosis): Problem {
+/** `parley doctor` treats a problem with a reason as a root cause, so a service that still works has none. */
+export function describeProblem(
+  service: string,
+  { cause, fix, isUsable }: Diagnosis,
+  reason?: ProblemReason,
+): Problem {
   return {
     what: `${isUsable === true ? 'has a problem with' : 'cannot use'} ${service}: ${cause}`,
     advice: fix,
+    ...(reason && isUsable !== true && { reason }),
   };
 }

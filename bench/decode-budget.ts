@@ -49,7 +49,7 @@ function* measureFloods(
         try {
           decodeBody(method.input, format, flood);
         } catch (error) {
-          if (error instanceof ParleyError && error.message.includes('decode budget')) return;
+          if (error instanceof ParleyError && error.details['limit'] === 'decode-budget') return;
         }
         throw new TypeError(`the decode budget did not reject ${body} in ${format}`);
       });

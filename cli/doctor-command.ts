@@ -60,7 +60,12 @@ async function checkOlderServer(admin: AdminCalls): Promise<Report> {
     ifSupported(admin.checkServices({})),
   ]);
   const unchecked = [
-    { node: 0, what: 'the local node runs an earlier version', advice: UPGRADE_ADVICE },
+    {
+      node: 0,
+      what: 'the local node runs an earlier version',
+      advice: UPGRADE_ADVICE,
+      reason: 'earlier-version',
+    },
   ];
   return evaluateChecks({
     nowMs: Date.now(),

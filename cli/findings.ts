@@ -4,6 +4,7 @@ import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { HealthCheck, Trouble } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
 
 export type Finding = Plain<Trouble>;
+type StoppedStatus = Pick<Plain<ServerStatus>, 'notReady' | 'stoppedReason'>;
 
 /** Returns the problems, followed by one finding for each reason that checks could not run. */
 export function listFindings(checks: readonly Plain<HealthCheck>[]): readonly Finding[] {
@@ -13,10 +14,10 @@ export function listFindings(checks: readonly Plain<HealthCheck>[]): readonly Fi
       const key = `${reason.node} ${reason.what}`;
       reasons.set(key, { ...reason, names: new Set(reasons.get(key)?.names).add(name) });
     }
-  const skipped = [...reasons.values()].map(({ node, what, advice, names }) => ({
+  const skipped = [...reasons.values()].map(({ node, what, names, ...rest }) => ({
     node: 0,
     what: `could not check ${[...names].join(', ')}: ${formatProblem({ node, what })}`,
-    advice,
+    ...rest,
   }));
   // One problem can fail several checks.
   const problems = checks.flatMap(({ troubles }) => troubles);
@@ -28,19 +29,18 @@ export function formatProblem({ node, what }: Omit<Finding, 'advice'>): string {
 }
 
 /** Returns "is not running", followed by the reasons that add information. */
-export function describeNotRunning(reasons: readonly string[]): string {
-  const details = reasons.filter((reason) => !reason.startsWith('no server is running'));
-  return details.length === 0 ? 'is not running' : `is not running: ${details.join('; ')}`;
+export function describeNotRunning({ notReady, stoppedReason }: StoppedStatus): string {
+  return stoppedReason === 'no-server'
+    ? 'is not running'
+    : `is not running: ${notReady.join('; ')}`;
 }
 
 /** Returns the finding to report when the server is not running on this machine. */
-export function diagnoseNotRunning({ notReady }: Pick<Plain<ServerStatus>, 'notReady'>): Finding {
-  const isMissing = notReady.some((reason) =>
-    reason.startsWith('this data directory does not exist'),
-  );
+export function diagnoseNotRunning(status: StoppedStatus): Finding {
+  const isMissing = status.stoppedReason === 'missing-directory';
   return {
     node: 0,
-    what: `the local server ${describeNotRunning(notReady)}`,
+    what: `the local server ${describeNotRunning(status)}`,
     advice: isMissing
       ? 'if the data was lost, check whether you need "parley restore" before you start the server (docs/operate/recover-from-a-failure.md); otherwise, correct the path or start the server'
       : 'start it, or check its log; to check another node, run this command there',

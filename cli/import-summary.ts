@@ -74,7 +74,7 @@ export function printSummary(
     printMessage(
       `${pluralize(newAccounts, 'account')} created. To let users set their passwords, send their invitations from the admin console, or run this command again with --links people.csv.`,
     );
-  if (leftOut.some(({ what }) => what.startsWith('unclear access: ')))
+  if (leftOut.some(({ reason }) => reason === 'unclear-access'))
     printMessage(
       'The import would stop without changing anything. See "Unclear access" in docs/administer/import-again.md.',
     );

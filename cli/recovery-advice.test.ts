@@ -41,8 +41,9 @@ describe('recovery advice', () => {
   });
 
   it('suggests a restore if the data directory is missing', () => {
-    const advise = (reason: string): string => diagnoseNotRunning({ notReady: [reason] }).advice;
-    assert.match(advise('this data directory does not exist; specify another'), /parley restore/);
-    assert.match(advise('no server is running on this data directory'), /^start it/);
+    const advise = (stoppedReason: string): string =>
+      diagnoseNotRunning({ notReady: ['any text'], stoppedReason }).advice;
+    assert.match(advise('missing-directory'), /parley restore/);
+    assert.match(advise('no-server'), /^start it/);
   });
 });

@@ -22,7 +22,7 @@ export function statusCommand(): Command {
     printResult(options, status, () => {
       const { users, notReady } = status;
       const why = notReady.join('; ');
-      if (!status.running) printOutput(`Parley ${status.version} ${describeNotRunning(notReady)}.`);
+      if (!status.running) printOutput(`Parley ${status.version} ${describeNotRunning(status)}.`);
       else {
         printOutput(
           `Parley ${status.version} running since ${formatUtcTime(status.startTimeMs)}, process ${status.processId}`,

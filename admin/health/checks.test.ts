@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import type {
   ClusterNode,
   ClusterShard,
   NodeState,
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { describeUnreachable } from '../cluster-view.ts';
 import { findLogProblems } from '../log-service.ts';
 import { assessFaultTolerance } from './fault-tolerance.ts';
 import { NodeHealthSchema, type NodeHealth } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
@@ -123,6 +125,19 @@ describe('`parley doctor` findings', () => {
       /^2: is unreachable: its certificate has expired > replace its certificate/,
     ],
     [
+      'one whose reason code has other words',
+      { state: undefined, unreachable: 'x', unreachableReason: 'untrusted' },
+      /^2: is unreachable: x > copy the key file/,
+    ],
+    [
+      'one whose host name resembles a cause',
+      {
+        state: undefined,
+        ...describeUnreachable(new ParleyError('DEADLINE', 'no response from version-2:1')),
+      },
+      /> start it; /,
+    ],
+    [
       'one of another cluster',
       withState({ clusterId: 'theirs' }),
       /^2: belongs to another cluster/,
@@ -192,8 +207,14 @@ describe('`parley doctor` findings', () => {
     }));
     const problems = findLogProblems(shards, refused, true);
     assert.equal(problems.length, 3);
-    for (const { what, advice } of problems) {
-      const reported = [other, { node: 3, what, advice }];
+    // Version 0.6.0 reports only the text.
+    const variants = problems.flatMap(({ reason, ...text }) => [
+      text,
+      { ...text, what: 'x', reason },
+    ]);
+    for (const problem of variants) {
+      const { what, advice } = problem;
+      const reported = [other, { node: 3, ...problem }];
       const lines = getFindings(withState({ notReady: [CUT_OFF] }), leaderless, false, reported);
       const above = 'fix the problems above first, then run parley doctor again';
       assert.deepEqual(lines, [
@@ -206,17 +227,16 @@ describe('`parley doctor` findings', () => {
     }
   });
 
-  it('start with the failed database test instead of the generic finding', () => {
-    const what = 'cannot use PostgreSQL (PARLEY_POSTGRES_URL): connection refused';
-    const services = {
-      troubles: [{ node: 1, what, advice: '' }],
-      services: [],
-      notes: [],
-      unchecked: [],
-    };
-    const facts = { ...createFacts([{ database: { error: 'refused' } }]), services };
-    assert.equal(runCheck('database', facts), `failed; 1: ${what}`);
-  });
+  for (const problem of [
+    { what: 'x', reason: 'database' },
+    { what: 'cannot use PostgreSQL (PARLEY_POSTGRES_URL): reported by 0.6.0' },
+  ])
+    it(`start with the failed database test "${problem.what}" instead of the generic finding`, () => {
+      const troubles = [{ node: 1, advice: '', ...problem }];
+      const services = { troubles, services: [], notes: [], unchecked: [] };
+      const facts = { ...createFacts([{ database: { error: 'refused' } }]), services };
+      assert.equal(runCheck('database', facts), `failed; 1: ${problem.what}`);
+    });
 
   it('blame the network for a missing leader only if no node is down', () => {
     assert.match(getFindings({}, leaderless).join(), /> all nodes are running: check the network/);

@@ -7,6 +7,7 @@ import type {
 } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { checkBackups } from './backup-check.ts';
 import { FIX_CAUSE_FIRST, type CheckResult, type Facts, type Finding } from './contract.ts';
+import { hasReason } from './earlier-reasons.ts';
 import {
   diagnoseNode,
   findNodeFaults,
@@ -36,13 +37,6 @@ const CHECKS: Readonly<Record<string, (facts: Facts) => CheckResult | undefined>
 };
 
 export const CHECK_NAMES: readonly string[] = Object.keys(CHECKS);
-
-/** Nodes report their problems as text, so these patterns match the messages in admin/. */
-const LOG_ENGINE_FAILURE =
-  /^cannot use the log engine|that the log engine (has lost|no longer has)$/;
-const DATABASE_FAILURE = /^cannot use PostgreSQL /;
-const SEARCH_ENGINE_FAILURE = /^cannot use the search engine /;
-const SEARCH_INDEX_FAILURE = /^cannot open, create or delete a search index/;
 
 export function evaluateChecks(facts: Facts): Plain<HealthReport> {
   const checks = Object.entries(CHECKS).flatMap(([name, check]): Plain<HealthCheck>[] => {
@@ -80,7 +74,7 @@ function checkNodes(facts: Facts): CheckResult {
     summary: `${cluster.nodes.filter(isReachable).length} of ${cluster.nodes.length} responding`,
     notes: [...new Set(listProbes(facts, 'webSockets').flatMap(({ notes }) => notes))],
     troubles: [
-      ...reported.filter(({ what }) => LOG_ENGINE_FAILURE.test(what)),
+      ...reported.filter((one) => hasReason(one, 'log-engine')),
       ...findNodeFaults(cluster),
       ...outsiders.map((node) => ({
         node,
@@ -96,11 +90,11 @@ function checkDatabase(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   const probes = listProbes(facts, 'database');
   const canSend =
-    !reported.some(({ what }) => LOG_ENGINE_FAILURE.test(what)) &&
+    !reported.some((one) => hasReason(one, 'log-engine')) &&
     findOutages(cluster, true).length === 0 &&
     !cluster.nodes.filter(isReachable).some(isDiskLow);
   // A failed connection test has the exact cause, so it replaces the generic finding.
-  const tested = services?.troubles.filter(({ what }) => DATABASE_FAILURE.test(what)) ?? [];
+  const tested = services?.troubles.filter((one) => hasReason(one, 'database')) ?? [];
   const failed = probes
     .filter(({ node, error }) => error !== '' && !tested.some((one) => one.node === node))
     .map(({ node, error }) => ({
@@ -218,10 +212,10 @@ function checkConsumers(facts: Facts): CheckResult {
 function checkSystem(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   // A node's failed connection test already gives the cause of its search index failure.
-  const isRedundant = ({ node, what }: Finding): boolean =>
-    SEARCH_INDEX_FAILURE.test(what) &&
+  const isRedundant = (finding: Finding): boolean =>
+    hasReason(finding, 'search-index') &&
     (services?.troubles ?? []).some(
-      (one) => one.node === node && SEARCH_ENGINE_FAILURE.test(one.what),
+      (one) => one.node === finding.node && hasReason(one, 'search-engine'),
     );
   return {
     summary: `disks, clocks, certificates and settings${describeMarking(facts)}`,
@@ -234,7 +228,7 @@ function checkSystem(facts: Facts): CheckResult {
     ],
     troubles: [
       ...cluster.nodes.filter(isReachable).flatMap(diagnoseNode),
-      ...reported.filter((one) => !LOG_ENGINE_FAILURE.test(one.what) && !isRedundant(one)),
+      ...reported.filter((one) => !hasReason(one, 'log-engine') && !isRedundant(one)),
     ],
     unchecked: listUnchecked(facts, 'store'),
   };

@@ -9,11 +9,12 @@ import {
 import type { LossReport } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../platform/service/admin-calls.ts';
 import type { Membership } from '../../cluster/membership/membership.ts';
-import { buildClusterView, type NodeResult } from '../cluster-view.ts';
+import { buildClusterView, describeUnreachable, type NodeResult } from '../cluster-view.ts';
 import { describeMember } from '../map-service.ts';
 import { describeFailedCheck } from './checks.ts';
 import { FIX_CAUSE_FIRST, UPGRADE_ADVICE, type Facts, type Finding } from './contract.ts';
 import { withDeadline } from './deadline.ts';
+import { hasReason } from './earlier-reasons.ts';
 import { isReachable } from './node-findings.ts';
 
 export interface FactSources {
@@ -26,8 +27,6 @@ export interface FactSources {
 
 /** Applies to this node. Calls to other nodes have a shorter deadline of their own. */
 const NODE_MS = 6000;
-/** Matches the error for an unknown method (cluster/links/node-caller.ts). */
-const UNSUPPORTED = /version does not support/;
 
 export async function collectFacts(sources: FactSources, routine: boolean): Promise<Facts> {
   const { membership, getCalls, nowMs } = sources;
@@ -88,7 +87,7 @@ export async function collectLosses(
     losses: [...new Map(losses.map((loss) => [loss.lossId, loss])).values()],
     splits: reports.flatMap(({ splits }) => splits),
     unchecked: [
-      ...unchecked.filter(({ advice }) => advice !== UPGRADE_ADVICE),
+      ...unchecked.filter((one) => !hasReason(one, 'earlier-version')),
       ...reports.flatMap((report) => report.unchecked),
     ],
     repairing: reports.some(({ repairing }) => repairing),
@@ -104,14 +103,14 @@ export async function fetchCluster({
   const query = async (node: number): Promise<NodeResult> => {
     const [address, askedMs] = [membership.addresses.get(node) ?? '', nowMs()];
     const answer = await withDeadline(getCalls(node).getNode({}), NODE_MS).catch(
-      (thrown: unknown) => toParleyError(thrown).message,
+      describeUnreachable,
     );
     return { node, address, answer, askedMs, answeredMs: nowMs() };
   };
   const queries = membership.nodes.map(async (node) => {
     const result = await query(node);
     // A busy node can miss one deadline.
-    return typeof result.answer === 'string' ? query(node) : result;
+    return 'unreachable' in result.answer ? query(node) : result;
   });
   const { nodes, shards } = buildClusterView(await Promise.all(queries));
   // No node reports a shard whose replicas are all down.
@@ -144,9 +143,14 @@ async function queryNodes<T>(
       });
       return [node, answer];
     } catch (thrown) {
-      const { message } = toParleyError(thrown);
-      return UNSUPPORTED.test(message)
-        ? { node, what: 'runs an earlier version', advice: UPGRADE_ADVICE }
+      const { message, details } = toParleyError(thrown);
+      return details['cause'] === 'version'
+        ? {
+            node,
+            what: 'runs an earlier version',
+            advice: UPGRADE_ADVICE,
+            reason: 'earlier-version',
+          }
         : describeFailedCheck(node, message);
     }
   });

@@ -3,6 +3,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { Cluster, ClusterNode, NodeState } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { DEFAULT_REPLICAS } from '../cluster-view.ts';
 import { FIX_CAUSE_FIRST, type Finding } from './contract.ts';
+import { getUnreachableReason } from './earlier-reasons.ts';
 import { formatIdList } from './wording.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
@@ -75,23 +76,25 @@ function describeNotReady({ notReady }: Plain<NodeState>): string {
   return `is not ready: ${notReady.join('; ')}`;
 }
 
-function diagnoseUnreachable({ node, address, unreachable, membership }: Node): Finding {
+function diagnoseUnreachable(member: Node): Finding {
+  const { node, address, unreachable, membership } = member;
   if (membership === 'joining')
     return {
       node,
       what: `was added but has never started: ${unreachable}`,
       advice: `start it with its join code (parley node add ${address} prints a new one), or run: parley node remove ${node}`,
     };
-  return { node, what: `is unreachable: ${unreachable}`, advice: getAdvice(unreachable, address) };
+  return { node, what: `is unreachable: ${unreachable}`, advice: getAdvice(member) };
 }
 
-function getAdvice(unreachable: string, address: string): string {
-  if (unreachable.includes('key file'))
+function getAdvice(node: Node): string {
+  const reason = getUnreachableReason(node);
+  if (reason === 'untrusted')
     return 'copy the key file from a working node to that machine and restart the node; if you use your own certificates, check that PARLEY_NODE_TLS_CA_FILE contains their CA on every node';
-  if (unreachable.includes('certificate'))
+  if (reason === 'certificate')
     return 'replace its certificate; the new certificate is loaded within seconds';
-  if (unreachable.includes('version')) return 'run the same version on all nodes';
-  return `start it; if it is running, check that ${address} is its address and that no firewall blocks the port`;
+  if (reason === 'version') return 'run the same version on all nodes';
+  return `start it; if it is running, check that ${node.address} is its address and that no firewall blocks the port`;
 }
 
 export function diagnoseNode({ node, clockAheadMs, state, membership }: ReachableNode): Finding[] {

@@ -7,7 +7,7 @@ import type { ServiceError } from '@grpc/grpc-js';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
 import { callMethod, isUnknownMethod } from './admin-wire.ts';
-import { explainTlsError } from './node-trust.ts';
+import { explainTlsError, FOREIGN } from './node-trust.ts';
 
 const CALL_TIMEOUT_MS = 5000;
 /** Allows for the other node having to wait for external services to time out. */
@@ -88,8 +88,10 @@ export class NodeCaller {
     const { address, method, request } = call;
     const generation = this.#generation;
     const deadlineMs = Math.max(0, Math.ceil(untilMs - performance.now()));
-    const noResponseError = (error: ServiceError | null): ParleyError =>
-      new ParleyError('SHARD_UNAVAILABLE', describeFailure(error, address), {}, { cause: error });
+    const noResponseError = (error: ServiceError | null): ParleyError => {
+      const [cause, message] = describeFailure(error, address);
+      return new ParleyError('SHARD_UNAVAILABLE', message, { cause }, { cause: error });
+    };
     try {
       const response = await callMethod(client, method, request, { deadlineMs, noResponseError });
       const isWanted = POLLED_METHODS.has(method.name) && generation === this.#generation;
@@ -106,7 +108,13 @@ function getTimeoutMs({ name }: DescMethod): number {
   return CHECK_METHODS.has(name) ? CHECK_MS : CALL_TIMEOUT_MS;
 }
 
-function describeFailure(error: ServiceError | null, address: string): string {
-  if (isUnknownMethod(error)) return 'its version does not support admin requests';
-  return explainTlsError(error?.details ?? '') ?? `no response from ${address}`;
+/** The cause is a value of `ClusterNode.unreachable_reason`. */
+function describeFailure(
+  error: ServiceError | null,
+  address: string,
+): [cause: string, message: string] {
+  if (isUnknownMethod(error)) return ['version', 'its version does not support admin requests'];
+  const distrust = explainTlsError(error?.details ?? '');
+  if (distrust === undefined) return ['no-response', `no response from ${address}`];
+  return [distrust === FOREIGN ? 'untrusted' : 'certificate', distrust];
 }

@@ -11,12 +11,11 @@ import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 export const ANY_NODE = 'parley-node';
 
 const NAMELESS = `its certificate names neither the node’s host in PARLEY_CLUSTER_NODES nor ${ANY_NODE}`;
-const FOREIGN = 'it has a different key file, or a certificate from an unknown CA';
+export const FOREIGN = 'it has a different key file, or a certificate from an unknown CA';
 const NO_PURPOSE =
   'its certificate does not allow both server and client authentication (extendedKeyUsage serverAuth and clientAuth)';
 /** Patterns for OpenSSL error codes and messages. */
 const FAULTS: readonly (readonly [said: RegExp, why: string])[] = [
-  [/names neither/, NAMELESS],
   [/expired/i, 'its certificate has expired'],
   [/not.yet.valid/i, 'its certificate is not valid yet'],
   [/purpose/i, NO_PURPOSE],
@@ -32,6 +31,8 @@ const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
  * unrelated errors.
  */
 export function explainTlsError(errorText: string): string | undefined {
+  // gRPC keeps only the text of the error from `checkServerIdentity`.
+  if (errorText.includes(NAMELESS)) return NAMELESS;
   return FAULTS.find(([pattern]) => pattern.test(errorText))?.[1];
 }
 

@@ -193,7 +193,7 @@ export class EmbeddedPostgres {
         await this.#spawnPostmaster(this.#listen);
         break;
       } catch (thrown) {
-        const isTaken = thrown instanceof ParleyError && /port is taken/.test(thrown.message);
+        const isTaken = thrown instanceof ParleyError && thrown.details['cause'] === 'port-taken';
         if (!isTaken || attempt === PORT_ATTEMPTS_MAX) throw thrown;
         this.#listen = undefined;
       }

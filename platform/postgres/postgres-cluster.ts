@@ -230,6 +230,7 @@ export function spawnError(program: string, cause: Error): ParleyError {
   );
 }
 
+const PORT_TAKEN = /Address already in use|could not bind/;
 const MEANINGS: readonly (readonly [RegExp, string])[] = [
   // The kernel reports this as a full disk. macOS allows only 32 segments, and a killed PostgreSQL leaves one behind.
   [
@@ -253,7 +254,7 @@ const MEANINGS: readonly (readonly [RegExp, string])[] = [
     /database files are incompatible with server|incompatible with this (?:version|server)/,
     `the files were written by another version, or are damaged: ${ADVICE}`,
   ],
-  [/Address already in use|could not bind/, 'its port is taken by another program'],
+  [PORT_TAKEN, 'its port is taken by another program'],
   [
     /lock file "postmaster\.pid" already exists|pre-existing shared memory block/,
     'another PostgreSQL still uses the directory',
@@ -274,7 +275,7 @@ const MEANINGS: readonly (readonly [RegExp, string])[] = [
 
 /** Converts the output of a failed PostgreSQL process into a single error for the operator. */
 export function toStartupError(output: string, what: string): ParleyError {
-  const meaning = MEANINGS.find(([pattern]) => pattern.test(output))?.[1];
+  const [matched, meaning] = MEANINGS.find(([pattern]) => pattern.test(output)) ?? [];
   const lines = output
     .split('\n')
     .filter((line) => /\b(FATAL|PANIC|ERROR|HINT)\b|error:/.test(line));
@@ -285,5 +286,6 @@ export function toStartupError(output: string, what: string): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
     `${what}${meaning === undefined ? '' : `: ${meaning}`}${detail === '' ? '' : ` (PostgreSQL reported: ${detail})`}`,
+    matched === PORT_TAKEN ? { cause: 'port-taken' } : {},
   );
 }

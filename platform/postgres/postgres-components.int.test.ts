@@ -94,6 +94,8 @@ describe('PostgreSQL’s binaries and account', () => {
     ];
     for (const [output, meaning] of cases)
       assert.match(toStartupError(output, 'It failed').message, meaning);
+    const taken = toStartupError('LOG:  could not bind IPv4 address', 'It failed');
+    assert.deepEqual(taken.details, { cause: 'port-taken' });
     const musl = Object.assign(new Error('spawn'), { code: 'ENOENT' });
     assert.match(spawnError(process.execPath, musl).message, /musl.*PARLEY_POSTGRES_URL/);
   });

@@ -263,7 +263,11 @@ export interface SkipInfo {
   readonly isExpected?: boolean;
   /** If true, the report lists many places instead of a few examples. */
   readonly isListed?: boolean;
+  readonly reason?: NoteReason | undefined;
 }
+
+/** `unclear-access` needs a choice before the import can run. `task` asks the admin to do something. */
+export type NoteReason = 'unclear-access' | 'task';
 
 /** A channel that was public in one of several workspaces must not become visible to the users of the others. */
 export const PRIVATE_CHANNEL_WARNING =

@@ -189,7 +189,8 @@ export class ConversationImport {
     const { history, key, tally } = this.#options;
     if (state !== 'live') return;
     const time = new Date(Math.floor(place.timeUs / 1000)).toISOString();
-    tally.note(MISSING, `${history.conversations.get(key)?.name || key}: ${time}`, DIFFERENCE);
+    const where = `${history.conversations.get(key)?.name || key}: ${time}`;
+    tally.note(MISSING, where, { ...DIFFERENCE, reason: 'task' });
   }
 
   #recordWanted(message: PlacedMessage, target: MessageTarget): void {

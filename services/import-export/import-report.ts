@@ -2,7 +2,7 @@
  * Counts the items that an import read, imported and skipped. Also records each reason for skipping, along with the
  * first few places where it occurred.
  */
-import { ITEM_KINDS, type ItemKind, type SkipInfo } from './contract.ts';
+import { ITEM_KINDS, type ItemKind, type NoteReason, type SkipInfo } from './contract.ts';
 
 export interface ItemCounts {
   read: number;
@@ -28,6 +28,7 @@ export interface ReportEntry {
   readonly places: readonly string[];
   /** True if this is only a warning. Any other entry means that the import is incomplete. */
   readonly expected: boolean;
+  readonly reason?: NoteReason;
 }
 
 const PLACES_MAX = 5;
@@ -50,13 +51,16 @@ export class ImportReport {
   };
   /** The total size of the linked files, according to the export. */
   linkedBytes = 0;
-  readonly #entries = new Map<string, { count: number; places: string[]; expected: boolean }>();
+  readonly #entries = new Map<
+    string,
+    { count: number; places: string[]; expected: boolean; reason?: NoteReason }
+  >();
 
   /** Records a problem, and counts the items as skipped if `loss` specifies their kind. */
   note(
     what: string,
     where: string,
-    { kind, count = 1, isExpected = false, isListed = false }: SkipInfo = {},
+    { kind, count = 1, isExpected = false, isListed = false, reason }: SkipInfo = {},
   ): void {
     if (count === 0) return;
     if (kind !== undefined) this.counts[kind].skipped += count;
@@ -64,7 +68,12 @@ export class ImportReport {
     const max = isExpected ? ENTRIES_MAX / 2 : ENTRIES_MAX;
     const hasRoom = this.#entries.has(what) || this.#entries.size < max;
     const name = hasRoom ? what : `other ${isExpected ? 'warnings' : 'problems'}`;
-    const entry = this.#entries.get(name) ?? { count: 0, places: [], expected: isExpected };
+    const entry = this.#entries.get(name) ?? {
+      count: 0,
+      places: [],
+      expected: isExpected,
+      ...(hasRoom && reason && { reason }),
+    };
     this.#entries.set(name, entry);
     entry.count += count;
     if (entry.places.length < (isListed ? LISTED_PLACES_MAX : PLACES_MAX)) entry.places.push(where);

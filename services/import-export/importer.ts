@@ -291,7 +291,8 @@ export class Importer {
       const { request, joining } =
         (await this.#planReminders(conversation)) ?? (await this.#planMembers(conversation));
       const { conversationId, duplicateName } = await port.importConversation(request);
-      if (duplicateName && !archived) report.note(DUPLICATE_NAME, name, WARNING);
+      if (duplicateName && !archived)
+        report.note(DUPLICATE_NAME, name, { ...WARNING, reason: 'task' });
       const stored = await StoredHistory.load(port, conversationId, history.getTag(source, key));
       if (stored.conversation.deleted) {
         const loss = { ...DIFFERENCE, kind: 'conversations' } as const;

@@ -157,7 +157,7 @@ class SlackReader {
       this.#sink.reportSkipped(
         `Slack ${kind} (not imported: save them before you close Slack)`,
         `${link} ${title}`.trim(),
-        { ...WARNING, isListed: true },
+        { ...WARNING, isListed: true, reason: 'task' },
       );
     }
   }

@@ -7,6 +7,7 @@ import {
   diagnoseTimeout,
   type Diagnosis,
 } from '../../core/diagnosis.ts';
+import { getErrorCode } from '../../core/errors.ts';
 import { S3Store } from './adapters/s3-store.ts';
 import { writeWholeFile } from './write-file.ts';
 import { LINK_TTL_MS, type FileRef, type PartLink } from './ports.ts';
@@ -169,7 +170,8 @@ async function request(url: string, options: RequestInit): Promise<Buffer> {
 function diagnose(error: unknown): Diagnosis {
   const name = causeChain(error).at(-1)?.name ?? 'unknown error';
   const network = diagnoseNetworkError(error);
-  if (network !== undefined && !/ETIMEDOUT/.test(network.cause)) return network;
+  const isTimeout = causeChain(error).some((each) => getErrorCode(each) === 'ETIMEDOUT');
+  if (network !== undefined && !isTimeout) return network;
   if (network !== undefined || name === 'TimeoutError') return diagnoseTimeout();
   return {
     cause: `the test upload failed (${name})`,

@@ -4,6 +4,7 @@ import { toParleyError } from '../../../core/errors.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import { parseRetryAfter, type PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import type { AttemptResult, KeyedWebhook } from './contract.ts';
+import { stripBrackets } from '../../../platform/outbound/proxy-settings.ts';
 import { buildSignedHeaders } from '../../../platform/outbound/signature.ts';
 import { classifyError, classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 
@@ -16,7 +17,6 @@ const DEADLINE_MS = 10_000;
 /** The maximum number of response bytes to read. Only the status code matters. */
 const ANSWER_BYTES_MAX = 64 * 1024;
 const GONE = 410;
-const PRIVATE_HOST = /\S+(?= is in a private)/;
 
 export class WebhookClient {
   readonly #deps: WebhookClientDependencies;
@@ -59,7 +59,7 @@ export class WebhookClient {
       };
     } catch (thrown) {
       // The text is stored as plaintext, and a host name can be the URL's secret.
-      const text = toParleyError(thrown).message.replace(PRIVATE_HOST, 'the host');
+      const text = hideHost(toParleyError(thrown).message, url);
       return {
         isTaken: false,
         outcome: classifyError(thrown),
@@ -76,4 +76,9 @@ export class WebhookClient {
 export function buildBody({ eventId, topic, type, key, timeMs, data }: TopicEvent): string {
   const timestamp = new Date(timeMs).toISOString();
   return JSON.stringify({ type, timestamp, data, eventId, topic, key });
+}
+
+function hideHost(message: string, url: string): string {
+  const host = stripBrackets(URL.parse(url)?.hostname ?? '');
+  return message.replace(/\S+/g, (word) => (word === host ? 'the host' : word));
 }

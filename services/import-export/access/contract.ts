@@ -45,7 +45,7 @@ export interface AccessOptions {
 export interface Differences {
   /** True if part of the export was unreadable, so that an omission may be an accident. */
   readonly isDamaged: boolean;
-  note(what: string, where: string): void;
+  note(what: string, where: string, reason?: 'task'): void;
   /** Records an unclear difference, and returns whether the operator chose to remove the access. */
   decide(what: string, where: string): boolean;
 }

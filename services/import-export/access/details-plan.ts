@@ -49,7 +49,7 @@ export async function compareDetails(
   const group = { conversation, current, isPublic };
   if (hasOtherOrigin(options, compared) || (await hasOtherSettings(compared))) {
     const what = 'groups with other settings in the export (kept: change them in Parley)';
-    options.history.report.note(what, getPlace(group), DIFFERENCE);
+    options.history.report.note(what, getPlace(group), { ...DIFFERENCE, reason: 'task' });
   }
   return { group, fields: await compareFields(options, compared) };
 }

@@ -164,7 +164,8 @@ export class GroupPlan {
     if (role === member.role) return;
     if (!isLower && role !== 'owner') {
       const what = 'members with a higher role in the export (kept: change it in Parley)';
-      return differences.note(what, `${await this.#locate(userId)} (${member.role} → ${role})`);
+      const where = `${await this.#locate(userId)} (${member.role} → ${role})`;
+      return differences.note(what, where, 'task');
     }
     if (member.role === 'owner' && role !== 'guest' && !this.#isOutranked(listed)) return;
     const changes = await this.findOwnChanges(['role']);

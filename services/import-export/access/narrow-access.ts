@@ -60,7 +60,8 @@ async function planAccess(options: AccessOptions, isFirst: boolean): Promise<Acc
   const unclear: string[] = [];
   const differences: Differences = {
     isDamaged: !history.report.isComplete,
-    note: (what, where) => report.note(what, where, { isExpected: true, isListed: true }),
+    note: (what, where, reason) =>
+      report.note(what, where, { isExpected: true, isListed: true, reason }),
     decide: (what, where) => {
       const removes = unclearAccess === 'remove';
       if (removes || unclearAccess === 'keep')
@@ -68,7 +69,10 @@ async function planAccess(options: AccessOptions, isFirst: boolean): Promise<Acc
       else {
         unclear.push(`${where} (${what})`);
         const hint = '(the import stops unless you pass --unclear-access keep or remove)';
-        report.note(`unclear access: ${what} ${hint}`, where, { isListed: true });
+        report.note(`unclear access: ${what} ${hint}`, where, {
+          isListed: true,
+          reason: 'unclear-access',
+        });
       }
       // Without a choice, nothing is applied, and the report must include what a removal would lead to.
       return unclearAccess !== 'keep';

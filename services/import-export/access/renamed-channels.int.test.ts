@@ -92,6 +92,12 @@ describe('recognizing a private channel by its posts', () => {
         assert.equal((await read('t/other')).includes(OWN), unclearAccess === 'keep');
       });
 
+  it('marks unclear access with a reason code in a dry run', async () => {
+    await importTrial();
+    const { entries } = await server.run(toMattermost(other(1, 2)), {}, true);
+    assert.ok(entries.some(({ reason }) => reason === 'unclear-access'));
+  });
+
   it('recognizes a channel with an edited post, although another channel has a post of that time', async () => {
     await importTrial();
     const renamed = { ...secret(1, 2, 3), name: 'renamed', text: 'edited' };

@@ -21,16 +21,18 @@ export async function loadChat(serverUrl: string): Promise<typeof ChatModule> {
 
 async function download(url: string): Promise<void> {
   let problem: string;
+  let isMissing = false;
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(60_000) });
     await response.arrayBuffer();
     if (response.ok) return;
+    isMissing = response.status === 404;
     problem = `status ${response.status}`;
   } catch (error) {
     problem = String(error);
   }
   const failure = `<parley-chat> could not load ${url} (${problem})`;
-  if (problem === 'status 404')
+  if (isMissing)
     throw new OutdatedError(
       `${failure}. Parley was upgraded after this page loaded; reload the page. If the error remains, load parley-chat.js from your Parley server instead of a copy.`,
     );

@@ -173,6 +173,7 @@ export type ServerStatus = {
   readonly roles?: readonly string[];
   readonly storageUsedBytes?: number;
   readonly storageBytesMax?: number;
+  readonly stoppedReason?: string;
 };
 
 export type Cluster = {
@@ -968,6 +969,7 @@ export type ClusterNode = {
   readonly node: number;
   readonly address?: string;
   readonly unreachable?: string;
+  readonly unreachableReason?: string;
   readonly shardsLed?: number;
   readonly shardsHeld?: number;
   readonly entriesBehind?: number;
@@ -1022,6 +1024,7 @@ export type Trouble = {
   readonly node?: number;
   readonly what: string;
   readonly advice: string;
+  readonly reason?: string;
 };
 
 export type HealthCheck = {
@@ -1647,6 +1650,7 @@ export type ImportNote = {
   readonly count?: number;
   readonly places?: readonly string[];
   readonly expected?: boolean;
+  readonly reason?: string;
 };
 
 export type ImportCandidate = {

@@ -66,14 +66,13 @@ function Count({ count, showsChanges }: { count: ImportCount; showsChanges: bool
   );
 }
 
-/** A note with a task ends in an instruction, as in "(kept: change it in Parley)". */
-function isTask({ what }: ImportNote): boolean {
-  return /\(.*: (change|delete|rename|save) /.test(what);
+function isTask({ reason }: ImportNote): boolean {
+  return reason === 'task';
 }
 
-/** These notes appear next to the choice that resolves them. */
-export function isUnclearAccess({ what }: ImportNote): boolean {
-  return what.startsWith('unclear access: ');
+/** These notes appear next to the choice that resolves them. Version 0.6.0 stored them without a reason. */
+export function isUnclearAccess({ reason, what }: ImportNote): boolean {
+  return reason === 'unclear-access' || what.startsWith('unclear access: ');
 }
 
 export function Notes({

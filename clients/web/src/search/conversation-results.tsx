@@ -55,7 +55,7 @@ export function ConversationResults({
       </div>
       {tab === 'pins' && <PinList conversation={conversation} onOpen={onOpen} />}
       <MessageResults {...messages} isPage={isPage} onOpen={onOpen} />
-      <p className="list-note" role="status" data-settled={messages.status !== strings.looking}>
+      <p className="list-note" role="status" data-settled={messages.phase !== 'pending'}>
         {tab === 'pins' ? pins.length === 0 && strings.noPins : searchStatus}
       </p>
       {encrypted && tab !== 'pins' && <p className="list-note">{strings.searchedLocally}</p>}

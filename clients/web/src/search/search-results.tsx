@@ -11,7 +11,7 @@ import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { ConversationResults } from './conversation-results.tsx';
 import { parseSearch } from './search-filters.ts';
-import { useMessageSearch } from './use-message-search.ts';
+import { type MessageSearch, useMessageSearch } from './use-message-search.ts';
 import { MessageResults } from './message-results.tsx';
 import { ListRow, findDuplicateTitles } from '@parley/react/internal/list/list-row.tsx';
 import { type UserSearchResult, useConversationSearch, useUserSearch } from '@parley/sdk/internal';
@@ -76,7 +76,7 @@ function AllResults(props: SearchResultsProps): ReactNode {
   const isSettled =
     found.length > 0 ||
     hasNotes ||
-    (hasNames && (chatCount + strangers.length > 0 || messages.status !== strings.looking));
+    (hasNames && (chatCount + strangers.length > 0 || messages.phase !== 'pending'));
   const renderRow = (row: ConversationRow): ReactNode => (
     <li key={row.id}>
       <ListRow
@@ -119,7 +119,7 @@ function AllResults(props: SearchResultsProps): ReactNode {
         {getStatusText(
           chatCount + groupDms.length + strangers.length + messageCount,
           users.state,
-          messages.status,
+          messages,
         )}
       </p>
       {hasEncryptedChats && <p className="list-note">{strings.searchReachesServer}</p>}
@@ -165,14 +165,13 @@ function People(
 function getStatusText(
   count: number,
   state: UserSearchResult['state'],
-  messageStatus: string | undefined,
-): string {
+  { phase, status }: MessageSearch,
+): string | undefined {
   if (state === 'failed') return strings.cannotLookUp;
-  if (messageStatus === strings.searchFailed || messageStatus === strings.searchIncomplete)
-    return messageStatus;
+  if (phase === 'incomplete') return status;
   if (count > 0) return '';
   if (state === 'asking') return strings.looking;
-  return messageStatus ?? strings.noResults;
+  return status ?? strings.noResults;
 }
 
 function matchesNotes(text: string): boolean {

@@ -13,11 +13,15 @@ export interface MessageSearch {
   readonly found: Found | undefined;
   /** Explains why the results are missing or incomplete. */
   readonly status: string | undefined;
+  /** `incomplete` also covers a search that failed. */
+  readonly phase: 'pending' | 'incomplete' | 'done';
 }
 
 interface ResolvedName {
   readonly id?: string;
+  /** Explains why the name has no ID. */
   readonly status?: string;
+  readonly isPending?: boolean;
 }
 
 const DEBOUNCE_MS = 300;
@@ -35,10 +39,11 @@ export function useMessageSearch(input: string, conversationId?: string): Messag
     if (!isOffered) return strings.searchUnavailable;
     if (settled === '') return strings.searchHelp;
     if (parsed.error) return strings.searchErrors[parsed.error];
-    if (parsed.in && conversationId) return strings.searchErrors.scoped;
-    return sender.status ?? place.status;
+    return parsed.in && conversationId ? strings.searchErrors.scoped : undefined;
   };
-  const problem = validate();
+  const invalid = validate();
+  const name = sender.status === undefined ? place : sender;
+  const problem = invalid ?? name.status;
   const within = conversationId ?? place.id ?? '';
   const from = sender.id ?? '';
   const search = useMemo(
@@ -49,10 +54,13 @@ export function useMessageSearch(input: string, conversationId?: string): Messag
     [client, problem, parsed, within, from],
   );
   const found = useStore(search);
-  if (settled !== input.trim() || found?.state === 'searching')
-    return { search, found, status: strings.looking };
-  if (found?.state === 'failed') return { search, found, status: strings.searchFailed };
-  return { search, found, status: found?.incomplete ? strings.searchIncomplete : problem };
+  if (settled !== input.trim() || found?.state === 'searching' || (!invalid && name.isPending))
+    return { search, found, phase: 'pending', status: strings.looking };
+  if (found?.state === 'failed')
+    return { search, found, phase: 'incomplete', status: strings.searchFailed };
+  if (found?.incomplete)
+    return { search, found, phase: 'incomplete', status: strings.searchIncomplete };
+  return { search, found, phase: 'done', status: problem };
 }
 
 function useSender(name = ''): ResolvedName {
@@ -63,7 +71,7 @@ function useSender(name = ''): ResolvedName {
   if (name === '') return {};
   if (isMe) return { id: me.userId };
   if (state === 'failed') return { status: strings.cannotLookUp };
-  if (state !== 'found') return { status: strings.looking };
+  if (state !== 'found') return { status: strings.looking, isPending: true };
   const user = users.length === 1 ? users[0] : users.find((each) => each.username === lower);
   if (user !== undefined) return { id: user.userId };
   return {
@@ -89,7 +97,8 @@ function useNamedConversation(name = ''): ResolvedName {
   const { value, isOnline } = useLiveRequest(load);
   if (name === '') return {};
   const listed = value?.query === query ? value.channels : undefined;
-  if (query !== '' && isOnline && listed === undefined) return { status: strings.looking };
+  if (query !== '' && isOnline && listed === undefined)
+    return { status: strings.looking, isPending: true };
   // The directory also matches topics.
   const others = (listed ?? [])
     .filter((channel) => !channel.joined && matchesName(name, channel.name))
