@@ -9,13 +9,15 @@ describe('parsing amounts', () => {
     const forms = ['2000000', '2M', '2m', ' 2 million ', '2e6', '2E+6', '2,000k', '0.002bn'];
     for (const text of [...forms, '2,000,000', '2.000.000', '2_000_000', '2 000 000', "2'000'000"])
       assert.equal(users(text), 2e6, text);
-    assert.equal(users('1.1k'), 1100);
+    for (const text of ['1.1k', '١٫١k', '١٬١٠٠', '११००', '１．１ｋ'])
+      assert.equal(users(text), 1100, text);
   });
 
   it('rejects an invalid or ambiguous count with the reason', () => {
     const refused = [
       ['', /Expected a number/],
       ['many', /Expected a number/],
+      ['10⁶', /Expected a number/],
       ['0x10', /Expected a number/],
       ['-5', /not be negative/],
       ['0', /at least 1\./],

@@ -1,5 +1,6 @@
 /** Parses human-friendly amounts (2M, 1e9, 1,000,000, 20%, 16 GB), and formats amounts for display. */
 import { InvalidArgumentError } from 'commander';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 
 interface Bounds {
   readonly min: number;
@@ -43,7 +44,7 @@ function rejectArgument(why: string): never {
 }
 
 function parseAmount(typed: string, units: Units, examples: string): number {
-  const text = typed.trim().toLowerCase();
+  const text = normalizeNumber(typed).trim().toLowerCase();
   if (/^-[\d.]/.test(text)) rejectArgument('Must not be negative.');
   const [, digits = '', unit = ''] =
     AMOUNT.exec(text) ?? rejectArgument(`Expected a number, such as ${examples}.`);
@@ -88,7 +89,7 @@ export function quantityParser(bounds: Bounds, unit = ''): AmountParser {
 export function shareParser(min: number): AmountParser {
   return (text) => {
     const value = parseAmount(text, { '': 1, '%': 0.01 }, '20% or 0.2');
-    if (value > 1 && value <= 100 && !text.includes('%'))
+    if (value > 1 && value <= 100 && !normalizeNumber(text).includes('%'))
       rejectArgument(`Expected a fraction or a percentage. Use ${value}% or ${value / 100}.`);
     return checkBounds(value, { min, max: 1 }, formatPercent);
   };
@@ -97,7 +98,7 @@ export function shareParser(min: number): AmountParser {
 export function bytesParser(bounds: Bounds): AmountParser {
   return (text) => {
     const value = parseAmount(text, BYTES, '200, 1KiB, 16GB or 2TB');
-    if (value < bounds.min && bounds.min > 1 && !/[a-z]$/i.test(text.trim()))
+    if (value < bounds.min && bounds.min > 1 && !/[a-z]$/i.test(normalizeNumber(text).trim()))
       rejectArgument(`A value without a unit is in bytes. Add a unit, such as ${value}GB.`);
     return Math.round(checkBounds(value, bounds, formatSize));
   };

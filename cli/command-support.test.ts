@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { listAll, printResult, type ListRequest } from './command-support.ts';
+import {
+  listAll,
+  parseLifetime,
+  parsePositiveInteger,
+  parseSmallNumber,
+  parseTime,
+  printResult,
+  type ListRequest,
+} from './command-support.ts';
 
 /** A fake server that returns at most three items per page. */
 function createFakeLister(requests: ListRequest[]) {
@@ -11,6 +19,15 @@ function createFakeLister(requests: ListRequest[]) {
     return Promise.resolve({ items: rest.slice(0, count), hasMore: rest.length > count });
   };
 }
+
+describe('numbers in operator commands', () => {
+  it('accept digits of any script', () => {
+    assert.equal(parseSmallNumber('٣'), 3);
+    assert.equal(parsePositiveInteger('२५'), 25);
+    assert.equal(parseLifetime('３０ｍ'), 1_800_000);
+    assert.equal(parseTime('٢٠٣٠-٠١-٣١T٠٨:٠٠Z'), Date.UTC(2030, 0, 31, 8));
+  });
+});
 
 describe('lists in operator commands', () => {
   const list = async (options: object): Promise<string> =>

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { InvalidArgumentError, type Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { withAdmin } from '../server/operator/admin-client.ts';
 import { loadConfig, type Config, type LoadedConfig } from '../platform/config/config.ts';
@@ -137,12 +138,14 @@ export async function listAll<Field extends string, Page extends ListPage<Field>
 }
 
 /** Parses a node or shard number. */
-export function parseSmallNumber(text: string): number {
+export function parseSmallNumber(typed: string): number {
+  const text = normalizeNumber(typed);
   if (/^\d{1,5}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected a number, as shown by the list commands.');
 }
 
-export function parsePositiveInteger(text: string): number {
+export function parsePositiveInteger(typed: string): number {
+  const text = normalizeNumber(typed);
   const number = /^\d{1,7}$/.test(text) ? Number(text) : 0;
   if (number >= 1 && number <= LIMIT_MAX) return number;
   throw new InvalidArgumentError(`Expected a whole number from 1 to ${LIMIT_MAX}.`);
@@ -153,7 +156,8 @@ const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const DAY_OR_TIME = /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}|$)/;
 
 /** Parses a lifetime in milliseconds. `never` is 0. */
-export function parseLifetime(text: string): number {
+export function parseLifetime(typed: string): number {
+  const text = normalizeNumber(typed);
   if (text === 'never') return 0;
   const [, count, unit] = /^([1-9]\d{0,5})([mhd])$/.exec(text) ?? [];
   if (unit === 'm' || unit === 'h' || unit === 'd') return Number(count) * UNIT_MS[unit];
@@ -161,7 +165,8 @@ export function parseLifetime(text: string): number {
 }
 
 /** Parses an absolute or relative time. */
-export function parseTime(text: string): number {
+export function parseTime(typed: string): number {
+  const text = normalizeNumber(typed);
   const [, count, unit] = AGO.exec(text) ?? [];
   if (unit === 'm' || unit === 'h' || unit === 'd')
     return Date.now() - Number(count) * UNIT_MS[unit];

@@ -1,6 +1,7 @@
 /** `parley invite …`: manages the invite codes used with PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
 import { ignoreReason } from '../core/errors.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import { DAY } from '../core/units.ts';
 import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects.ts';
 import {
@@ -36,7 +37,7 @@ function createCommand(): Command {
     .option('--expires <duration>', 'lifetime, such as 12h or 7d (default: never)', parseLifetime);
   return withJson(command).action(
     async (options: JsonOption & { uses: string; expires?: number }) => {
-      const uses = Number(options.uses);
+      const uses = Number(normalizeNumber(options.uses));
       // Send 0 if the value does not fit in the API field. Since 0 is also invalid, the server responds with the valid
       // range.
       const sent = Number.isInteger(uses) && Math.abs(uses) <= INT32_MAX ? uses : 0;

@@ -1,6 +1,7 @@
 /** `parley user erase`, `parley conversation …` and `parley hold …`: control which user data is retained, and for how long. */
 import { Command, InvalidArgumentError } from 'commander';
 import { ParleyError } from '../core/errors.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Erasure } from '../proto/gen/parley/admin/v1/privacy_pb.ts';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
@@ -148,7 +149,8 @@ export function conversationCommand(): Command {
   return conversation;
 }
 
-function parseRetentionMs(text: string): number {
+function parseRetentionMs(typed: string): number {
+  const text = normalizeNumber(typed);
   if (text === 'default') return 0;
   const [, count = '', unit = ''] = /^(\d{1,5})([hdwy])$/.exec(text) ?? [];
   if (count !== '' && Number(count) > 0) return Number(count) * UNITS_MS[unit as 'h'];

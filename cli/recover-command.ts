@@ -2,6 +2,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { toParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import type { Config } from '../platform/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';
 import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
@@ -92,19 +93,22 @@ async function fitDatabase(config: Config, log: Logger): Promise<void> {
   );
 }
 
-function parseNodeIds(given: string): readonly number[] {
+function parseNodeIds(typed: string): readonly number[] {
+  const given = normalizeNumber(typed);
   if (!/^\d+(,\d+)*$/.test(given))
     throw new InvalidArgumentError('Expected node IDs, such as 3,4,5.');
   return given.split(',').map(Number);
 }
 
-function parseAssignment(given: string): ReadonlyMap<number, number> {
+function parseAssignment(typed: string): ReadonlyMap<number, number> {
+  const given = normalizeNumber(typed);
   if (!/^\d+=\d+(,\d+=\d+)*$/.test(given))
     throw new InvalidArgumentError('Expected shard=node pairs, such as 1=3,7=4.');
   return new Map(given.split(',').map((pair) => pair.split('=').map(Number) as [number, number]));
 }
 
-function parseEpoch(given: string): string {
+function parseEpoch(typed: string): string {
+  const given = normalizeNumber(typed);
   if (!/^\d{1,20}$/.test(given))
     throw new InvalidArgumentError('Expected the number that the command proposed.');
   return given;

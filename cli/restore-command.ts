@@ -2,6 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { NODE_ID_MAX } from '../core/node-ids.ts';
 import { ParleyError } from '../core/errors.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import { parseNodeAddresses, type Config } from '../platform/config/config.ts';
 import { formatNodeList } from '../platform/config/node-lists.ts';
 import { getSettingsPath } from '../platform/config/settings-file.ts';
@@ -204,7 +205,8 @@ function describeNextSteps({ isPart, members }: RestoreResult, { nodeId }: Confi
   ];
 }
 
-function parseEpochs(text: string, previous: readonly number[] = []): readonly number[] {
+function parseEpochs(typed: string, previous: readonly number[] = []): readonly number[] {
+  const text = normalizeNumber(typed);
   if (!/^\d+([\s,]+\d+)*$/.test(text.trim()))
     throw new InvalidArgumentError('Expected epoch numbers, as "parley restore" reports them.');
   return [
@@ -263,7 +265,8 @@ async function restoreHistory(
   });
 }
 
-function parseTimestamp(text: string): number {
+function parseTimestamp(typed: string): number {
+  const text = normalizeNumber(typed);
   const given = text.trim().replace(' ', 'T');
   const isToday = /^\d{1,2}:\d\d(:\d\d)?Z?$/i.test(given);
   const today = new Date();

@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError } from 'commander';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SHARDS_MAX } from '../broker/placement/shard-map.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
+import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
@@ -99,7 +100,8 @@ function splitCommand(): Command {
   });
 }
 
-function parseShardCount(text: string): number {
+function parseShardCount(typed: string): number {
+  const text = normalizeNumber(typed);
   if (/^\d+$/.test(text) && SHARDS_MAX % Number(text) === 0) return Number(text);
   throw new InvalidArgumentError(`Expected a power of two up to ${SHARDS_MAX}, such as 64.`);
 }

@@ -16,7 +16,10 @@ describe('a join code', () => {
     const { secret, authority, address } = parseCode(text);
     assert.deepEqual([...secret, ...authority], [...CODE.secret, ...CODE.authority]);
     assert.equal(address, CODE.address);
-    assert.equal(parseCode(` ${text.slice(0, 20)}\n${text.slice(20)} `).address, CODE.address);
+    assert.equal(
+      parseCode(` ${text.slice(0, 20)}\u200b\n${text.slice(20)} `).address,
+      CODE.address,
+    );
   });
 
   it('is rejected as invalid if it is mistyped anywhere or truncated', () => {

@@ -8,6 +8,7 @@
 import { hkdfSync } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { ParleyError } from '../../core/errors.ts';
+import { normalizeTyped } from '../../core/portable/text/typed-input.ts';
 import { createSecretWrap, type SecretWrap } from '../../platform/data-directory/key-wrap.ts';
 
 export interface JoinCode {
@@ -31,8 +32,8 @@ export function formatCode({ secret, authority, address }: JoinCode): string {
 
 /** Rejects a mistyped or truncated code before any node is contacted. */
 export function parseCode(text: string): JoinCode {
-  // A terminal or email client may have wrapped the line.
-  const packed = text.replaceAll(/\s/g, '');
+  // A terminal or email client may have wrapped the line, or added invisible characters.
+  const packed = normalizeTyped(text).replaceAll(/\s/g, '');
   const bytes = Buffer.from(packed, 'base64url');
   const head = bytes.subarray(0, -SUM_BYTES);
   const isWhole =

@@ -17,6 +17,8 @@ describe('/remind', () => {
   it('takes the time before or after the text', () => {
     const times = {
       'in 20 minutes': '01-06T10:20',
+      'in ٢٠ minutes': '01-06T10:20',
+      'tomorrow at １６：３０': '01-07T16:30',
       'in 1h 30m': '01-06T11:30',
       'in half an hour': '01-06T10:30',
       'in an hour': '01-06T11:00',

@@ -1,4 +1,5 @@
 /** Splits a `/remind` command into its text and its time. As in Slack, the time comes before or after the text. */
+import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 import { isTimeWord, parseTimePhrase } from './time-phrase.ts';
 
 export interface RemindRequest {
@@ -55,8 +56,8 @@ function mayContinueText(text: string, phrase: string): boolean {
   return (
     /^that\s/i.test(text) ||
     OPEN_END.test(text) ||
-    OTHER_TIME.test(text) ||
-    !TIME_SIGNAL.test(phrase)
+    OTHER_TIME.test(normalizeNumber(text)) ||
+    !TIME_SIGNAL.test(normalizeNumber(phrase))
   );
 }
 

@@ -1,4 +1,5 @@
 /** Parses English phrases such as "in 20 minutes" and "on Friday at 3pm" in the device's time zone. */
+import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 24 * 60;
@@ -27,7 +28,7 @@ const DAY_PART =
 
 /** Returns the plausible readings, most likely first. There are none unless the whole phrase is a time within the next year. */
 export function parseTimePhrase(source: string, nowMs: number): number[] {
-  const phrase = source
+  const phrase = normalizeNumber(source)
     .toLowerCase()
     .replace(/[\s,]+/g, ' ')
     .trim()
@@ -41,7 +42,9 @@ export function parseTimePhrase(source: string, nowMs: number): number[] {
 
 /** Whether a word before a time phrase suggests that the phrase is only the end of a longer one. */
 export function isTimeWord(source: string): boolean {
-  const word = source.toLowerCase().replace(/[\s,]+$/, '');
+  const word = normalizeNumber(source)
+    .toLowerCase()
+    .replace(/[\s,]+$/, '');
   return (
     /^(?:after|before|until|by|next|last|this|of|and|or|from|past|today|tonight|tomorrow|yesterday|(?:day|week|month|year)s?|weekend|\d+(?:st|nd|rd|th|[ap]m)?|\d+[-/.:][\d/.-]+)$/.test(
       word,

@@ -26,7 +26,11 @@ describe('codes', () => {
     assert.match(createRecoveryCode(), /^([0-9A-HJKMNP-TV-Z]{4}-){5}[0-9A-HJKMNP-TV-Z]{4}$/);
     const code = '0123-4567-89AB-CDEF-GHJK-MNPQ';
     const kept = 'xpuWZuku1rIdIm1kt+RiZElrHoFZxV+BddSvF9TEMZs=';
-    for (const typed of [code, 'o l23 4567 89ab cdef ghjk mnpq'])
+    for (const typed of [
+      code,
+      'o l23 4567 89ab cdef ghjk mnpq',
+      '\u202a٠١٢٣–४५६७ー８９ａｂ\u200bＣＤＥＦ−GHJK\u3000MNPQ',
+    ])
       assert.equal(toBase64(deriveRecoveryKey(typed, 'usr_ana')), kept);
     assert.throws(() => parseCode('12$4'), { reason: 'BAD_FIELD' });
   });

@@ -1,5 +1,6 @@
 /** Human-readable codes: link codes for linking a device, and safety numbers for verifying who owns the keys in use. */
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
+import { normalizeCode } from '../../../../core/portable/text/typed-input.ts';
 import { concatBytes } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
@@ -35,13 +36,9 @@ export function deriveRecoveryKey(code: string, userId: UserId): Bytes {
 export function parseCode(typed: string): string {
   // Plain JavaScript callers may pass undefined.
   if (typeof typed !== 'string' || typed.trim() === '') throw badCodeError('is missing');
-  const code = typed
-    .toUpperCase()
-    .replaceAll(/[\s-]/g, '')
-    .replaceAll('O', '0')
-    .replaceAll(/[IL]/g, '1');
+  const code = normalizeCode(typed).toUpperCase().replaceAll('O', '0').replaceAll(/[IL]/g, '1');
   if (!/^[0-9A-HJKMNP-TV-Z]+$/.test(code))
-    throw badCodeError('must contain only letters and digits');
+    throw badCodeError('must contain only Latin letters and digits');
   return formatCode(code);
 }
 

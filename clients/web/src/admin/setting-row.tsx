@@ -4,6 +4,7 @@ import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ErrorMessage } from './components.tsx';
@@ -249,8 +250,9 @@ function parseValue(setting: Setting, input: string): Change | { readonly error:
   const isForever =
     RETENTION.test(name) && text.toLowerCase() === adminStrings.forever.toLowerCase();
   if (!isBaseUnit(unit)) {
-    const isValid = /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
-    return isValid ? { value: text } : { error: adminStrings.outOfRange(`${min}`, `${max}`) };
+    const digits = normalizeNumber(text);
+    const isValid = /^\d+$/.test(digits) && Number(digits) >= min && Number(digits) <= max;
+    return isValid ? { value: digits } : { error: adminStrings.outOfRange(`${min}`, `${max}`) };
   }
   const value = isForever ? 0 : parseQuantity(text, unit);
   if (value === undefined) return { error: adminStrings.unitNeeded[unit] };

@@ -14,6 +14,7 @@ describe('setting units', () => {
     assert.equal(formatQuantity(172_800_000, 'ms', 'en'), '2 days');
     assert.equal(formatQuantity(64e6, 'bytes', 'en'), '64 MB');
     assert.equal(parseQuantity(' 1,5 Stunden ', 'ms'), 5_400_000);
+    assert.equal(parseQuantity('١٫٥ h', 'ms'), 5_400_000);
     assert.equal(parseQuantity('64mib', 'bytes'), 2 ** 26);
   });
 

@@ -1,4 +1,5 @@
 /** Converts durations and sizes between the server's base units and text such as "2 days" or "64 MB". */
+import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 
 export type BaseUnit = 'ms' | 'bytes';
 /** `spellings` covers every language of the client. Each table lists its largest unit first. */
@@ -52,7 +53,7 @@ export function formatQuantity(value: number, base: BaseUnit, language: string):
  * unit), "6 m" (minutes or months) and "1,000 days" (one or a thousand) are all rejected.
  */
 export function parseQuantity(text: string, base: BaseUnit): number | undefined {
-  const input = text.trim().toLowerCase();
+  const input = normalizeNumber(text).trim().toLowerCase();
   if (input === '0') return 0;
   const [, amount = '', name = ''] = /^(\d+(?:[.,]\d{1,2})?)\s*([a-z]+)$/.exec(input) ?? [];
   const unit = UNITS[base].find(([, , spellings]) => spellings.test(name));

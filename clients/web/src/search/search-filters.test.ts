@@ -20,6 +20,11 @@ describe('search filters', () => {
     );
   });
 
+  it('reads a date in digits of any script', () => {
+    for (const date of ['٢٠٢٤-٠٢-٢٩', '२०२४-०२-२९', '２０２４ー０２ー２９'])
+      assert.deepEqual(parseSearch(`after:${date}`).after, new Date(2024, 2, 1), date);
+  });
+
   it('reports invalid values', () => {
     const inputs = {
       from: 'from:',

@@ -1,4 +1,5 @@
 /** Parses the `from:`, `in:`, `has:`, `before:` and `after:` filters of a search. This module is pure. */
+import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 
 type FilterName = 'from' | 'in' | 'has' | 'before' | 'after';
 
@@ -43,8 +44,9 @@ function parseFilter(name: FilterName, value: string): Partial<ParsedSearch> | u
     if (/^(?:media|image|photo|video)$/.test(kind)) return { kind: 'media' };
     return kind === 'file' || kind === 'link' ? { kind } : undefined;
   }
-  if (!/^2\d{3}-\d\d-\d\d$/.test(value)) return undefined;
-  const [year = 0, month = 0, day = 0] = value.split('-').map(Number);
+  const date = normalizeNumber(value);
+  if (!/^2\d{3}-\d\d-\d\d$/.test(date)) return undefined;
+  const [year = 0, month = 0, day = 0] = date.split('-').map(Number);
   const start = new Date(year, month - 1, day);
   if (start.getMonth() !== month - 1) return undefined;
   return name === 'before'

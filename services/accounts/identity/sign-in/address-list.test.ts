@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../../../core/testing/seeded-random.ts';
 import { TEST_SEED } from '../../../../core/testing/test-seed.ts';
@@ -19,8 +20,27 @@ const FORMS = [
   '\nCc: %',
   '\u202a%\u202c',
   '\nAna Ruiz\t%\tSales\n',
+  'Ana Ruiz (%)',
+  '山田（%）',
+  'Ana [mailto:%]',
+  '«%»',
+  '「%」。',
+  '%.',
+  '\n١٢. %',
+  '\nКому: %',
+  '\n宛先：%',
+  '\nAna Ruiz – %\n',
 ];
-const SEPARATORS = [',', ', ', '; ', ' ', '\r\n', ',\n\n', '\u00a0', '，'];
+const SEPARATORS = [',', ', ', '; ', ' ', '\r\n', ',\n\n', '\u00a0', '，', '、', '، ', '؛ ', '；'];
+const HEADINGS = ['Correo electrónico', 'Kontakt', 'Адрес', '連絡先', 'पता', 'العنوان', 'Wer?'];
+const CELLS = [
+  'Ana Ruiz',
+  '山田 太郎',
+  'ليلى حداد',
+  '"Lind, Bob; ""B"" | Sales"',
+  '12',
+  'Sales (EU)',
+];
 
 describe('a pasted address list', () => {
   it('yields exactly its addresses, in any mix of formats', () => {
@@ -74,8 +94,53 @@ describe('a pasted address list', () => {
         const text = table.replaceAll(',', separator).replace('%', 'ana@example.org');
         assert.deepEqual(parseAddressList(text), ['ana@example.org'], text);
       }
-    for (const entry of ['bob.email.example', 'Ismail'])
-      assert.throws(() => parseAddressList(`${entry}\nana@example.org`), new RegExp(entry));
+    assert.throws(() => parseAddressList('bob.email.example\nana@example.org'), /bob.email/);
+  });
+
+  it('reads the only column with addresses, under any heading or none', () => {
+    const tables = fc.record({
+      separator: fc.constantFrom('\t', ';', ',', ' | ', '،', '，', '؛'),
+      lineBreak: fc.constantFrom('\n', '\r\n', '\n\n'),
+      heading: fc.option(fc.constantFrom(...HEADINGS)),
+      hasTitle: fc.boolean(),
+      before: fc.array(fc.constantFrom(...CELLS), { maxLength: 2 }),
+      after: fc.array(fc.constantFrom(...CELLS, ''), { maxLength: 2 }),
+      count: fc.integer({ min: 1, max: 4 }),
+    });
+    fc.assert(
+      fc.property(tables, ({ separator, lineBreak, heading, hasTitle, before, after, count }) => {
+        const addresses = Array.from({ length: count }, (_, i) => `u${i}@example.org`);
+        const rows = addresses.map((address) => [...before, address, ...after]);
+        if (heading !== null)
+          rows.unshift([...before.map(() => 'Имя'), heading, ...after.map(() => '部署')]);
+        if (heading !== null && hasTitle && before.length > 0) rows.unshift(['Equipo 2027']);
+        const text = rows.map((row) => row.join(separator)).join(lineBreak);
+        assert.deepEqual(parseAddressList(text), addresses);
+      }),
+      { numRuns: 500 },
+    );
+    for (const text of [
+      '| Name | Email |\n| --- | --- |\n| Ana | ana@example.org |',
+      'Nombre,Correo,Manager email\nAna,ana@example.org,boss@example.org',
+      'Usuario,Contacto\nana.ruiz,ana@example.org',
+      'ａｎａ＠ｅｘａｍｐｌｅ．ｏｒｇ',
+    ])
+      assert.deepEqual(parseAddressList(text), ['ana@example.org'], text);
+  });
+
+  it('rejects a table without a known heading if it would have to guess or to skip someone', () => {
+    for (const [text, error] of [
+      ['Contacto;Jefe\nana@example.org;boss@example.org', /several columns .*"Contacto", "Jefe"/],
+      ['Ana,ana@example.org,boss@example.org', /"Ana"/],
+      ['Bob,bob.example.org\nAna,ana@example.org', /"Bob"/],
+      ['Адрес\nBob\nana@example.org', /"Bob"/],
+      ['Bob,\nAna,ana@example.org', /"Bob"/],
+      ['Имя;Адрес\nAna;ana@example.org\nBob;bob.example.org', /"Bob"/],
+      ['Имя;Адрес\nBob;\nAna;ana@example.org', /"Bob"/],
+      ['Имя;Адрес\nBob;нет\nAna;ana@example.org', /"Bob"/],
+      ['ana@example.org, bob.example.org\ncyd@example.org', /"bob.example.org"/],
+    ] as const)
+      assert.throws(() => parseAddressList(text), error, text);
   });
 
   it('drops duplicates, and names a bad entry instead of guessing', () => {

@@ -1,79 +1,139 @@
 /** Parses address lists as people paste them from a mail program, a spreadsheet or a document. */
 import { fieldError } from '../../../../core/errors.ts';
+import { normalizeTyped } from '../../../../core/portable/text/typed-input.ts';
 import { truncateLine } from '../../../../core/truncate-line.ts';
 import { isEmail, normalizeEmail } from './email.ts';
 
 const TEXT_MAX = 20_000;
 /** A quoted display name can contain separators, and even another address. */
 const QUOTED_NAME = /"(?:[^"\\\n]|\\.){0,200}"( *<)?/g;
+const BRACKETED_ADDRESS = /[([【] *([^\s()[\]【】<>@]{1,71}@[^\s()[\]【】<>]{1,254}) *[)\]】]/g;
 const COMMENT = /\([^()@\n]*\)/g;
-const LIST_MARKER = /^ *(?:[-*•–] |\d+[.)] |(?:to|cc|bcc|an):)/gim;
+/** A bullet, a number, or a label such as `Cc:` or `Кому:`. */
+const LIST_MARKER = /^ *(?:[-*•–] |[•・]|\p{Nd}+[.)] |(?!mailto:)[\p{L}\p{M} \u00a0]{1,30}:)/gimu;
+/** The quotes around an address, and the period that ends a sentence. */
+const SURROUNDINGS = /^["'“”„‘’«»「『](.*)["'“”‘’«»」』][.。।]?$|^(.*)[.。।]$/;
 const ADDRESS_HEADER = /^(?:e-?)?mail(?:[ _-]?ad{1,2}resse?)?s?:?(?: ?[[(][\w ]*[\])])?$/i;
+/** The same heading in the other supported languages. It matters only if several columns have addresses. */
+const TRANSLATED_HEADER =
+  /^(?:correo(?: electr[oó]nico)?|courriel|(?:adresse|endere[cç]o de) e-?mail|(?:электронная |эл\. ?)?почта|ई-?मेल(?: पता)?|电子邮件|(?:电子)?邮箱|e?メール(?:アドレス)?|البريد(?: ال[اإ]لكتروني)?)$/i;
 /** A longer heading, such as `Work email`. A dot suggests a mistyped address, and a separator suggests a whole row. */
 const MAIL_HEADER = /^(?=[^.\t;,|]{0,60}$).*(?:e-?|\b|_)mail/i;
+/** A word that ends like a domain, as in `bob.example.org`. */
+const MISTYPED_ADDRESS = /[a-z\d]\.[a-z]{2,}$/i;
+
+type Row = readonly string[];
+
+interface Table {
+  /** The rows before the first address: titles, and then the heading. */
+  readonly head: readonly Row[];
+  readonly body: readonly Row[];
+  /** The columns that have an address. */
+  readonly columns: readonly number[];
+}
 
 type HeadingRule = (heading: string, hasAddresses: boolean) => boolean;
 /** An exact heading wins even without addresses, so that a typo does not invite the `Manager email` column instead. */
 const HEADING_RULES: readonly HeadingRule[] = [
-  (heading, hasAddresses) => hasAddresses && ADDRESS_HEADER.test(heading),
-  (heading) => ADDRESS_HEADER.test(heading),
+  (heading, hasAddresses) => hasAddresses && isAddressHeading(heading),
+  isAddressHeading,
   (heading, hasAddresses) => hasAddresses && MAIL_HEADER.test(heading),
 ];
 
 /** Returns each address once. Throws an error that names the first entry that is neither an address nor its name. */
-export function parseAddressList(text: string): readonly string[] {
-  if (text.length > TEXT_MAX)
+export function parseAddressList(pasted: string): readonly string[] {
+  if (pasted.length > TEXT_MAX)
     throw fieldError('emails', `the list has more than ${TEXT_MAX} characters: split it`);
-  const lines = selectAddressColumn(text.replaceAll(/\p{Cf}/gu, ''))
-    .replaceAll(LIST_MARKER, '')
-    .replaceAll(QUOTED_NAME, (quoted, bracket?: string) => bracket ?? quoted)
-    .replaceAll(COMMENT, ' ')
-    .split(/[\r\n;；]/);
+  const text = normalizeTyped(pasted).replace(/[،、]/g, ',').replaceAll('؛', ';');
+  const isPlainList = (): boolean => listEntries(text).every(isAddress);
+  const column = readNamedColumn(text) ?? (isPlainList() ? undefined : readOnlyColumn(text));
   const addresses = new Map<string, string>();
-  for (const entry of lines.flatMap(splitCells).flatMap(listEntries)) {
-    const address = entry.replace(/^(["'])(.*)\1$/, '$2').replace(/^mailto:/i, '');
-    if (!isEmail(address))
+  for (const entry of listEntries(column ?? text)) {
+    if (!isAddress(entry))
       throw fieldError(
         'email',
         `invalid email address "${truncateLine(entry, 80)}": correct or remove it`,
       );
+    const address = unwrapAddress(entry);
     if (!addresses.has(normalizeEmail(address))) addresses.set(normalizeEmail(address), address);
   }
   return [...addresses.values()];
 }
 
-/** Returns the cells below a heading such as `Email`, or the whole text if no heading precedes the first address. */
-function selectAddressColumn(text: string): string {
-  const tables = ['\t', ';', ',', '|'].map((separator) => parseTable(text, separator));
-  for (const matches of HEADING_RULES)
-    for (const rows of tables) {
-      const cells = readColumn(rows, matches);
-      if (cells !== undefined) return cells.join('\n');
-    }
-  return text;
+function isAddress(entry: string): boolean {
+  return isEmail(unwrapAddress(entry));
 }
 
-/** Reads the first column with a matching heading. */
-function readColumn(
-  rows: readonly string[][],
-  matches: HeadingRule,
-): readonly string[] | undefined {
-  const addressColumns = new Set(
-    rows.flatMap((row) => row.flatMap((cell, i) => (cell.includes('@') ? [i] : []))),
-  );
-  for (const [i, cells] of rows.entries()) {
-    if (cells.join().includes('@')) break;
-    const column = cells.findIndex((cell, at) => matches(cell, addressColumns.has(at)));
-    // A row without an address in that column stays whole, so that it is either read or named as malformed.
-    if (column >= 0)
-      return rows
-        .slice(i + 1)
-        .map((row) => (row[column]?.includes('@') ? row[column] : row.join(' ')));
-  }
+function unwrapAddress(entry: string): string {
+  return entry.replace(SURROUNDINGS, '$1$2').replace(/^mailto:/i, '');
+}
+
+function isAddressHeading(heading: string): boolean {
+  return ADDRESS_HEADER.test(heading) || TRANSLATED_HEADER.test(heading);
+}
+
+/** Returns the cells below a heading such as `Email`, if such a heading precedes the first address. */
+function readNamedColumn(text: string): string | undefined {
+  const tables = parseTables(text);
+  for (const matches of HEADING_RULES)
+    for (const { head, body, columns } of tables)
+      for (const [i, cells] of head.entries()) {
+        const column = cells.findIndex((cell, at) => matches(cell, columns.includes(at)));
+        if (column >= 0) return readColumn([...head.slice(i + 1), ...body], column);
+      }
   return undefined;
 }
 
-function parseTable(text: string, separator: string): string[][] {
+/** Returns the cells of the only column that has addresses, whatever its heading is, or undefined if the text is no such table. */
+function readOnlyColumn(text: string): string | undefined {
+  // The right separator leaves the least other text in the cells with addresses.
+  const measure = ({ body }: Table): number => body.flat().filter(hasAddress).join('').length;
+  const tables = parseTables(removeQuotedNames(text));
+  const [table] = tables.toSorted((a, b) => measure(a) - measure(b));
+  const [column, ...others] = table?.columns ?? [];
+  if (table === undefined || column === undefined) return undefined;
+  const { head, body, columns } = table;
+  // A title fills one cell, and a heading fills several unless the table has only one column.
+  const cellsMin = Math.min(2, body[0]?.filter(Boolean).length ?? 0);
+  const headingAt = head.findIndex((row) => row[column] && row.filter(Boolean).length >= cellsMin);
+  const heading = head[headingAt];
+  if (others.length > 0) {
+    if (columns.some((at) => !heading?.[at])) return undefined;
+    const names = truncateLine(columns.map((at) => `"${heading?.[at]}"`).join(', '), 120);
+    throw fieldError(
+      'emails',
+      `several columns have addresses (${names}): paste only one of them, or rename its heading to "Email"`,
+    );
+  }
+  if (MISTYPED_ADDRESS.test(heading?.[column] ?? '')) return undefined;
+  const rows = [...head.slice(headingAt + 1), ...body];
+  // In a list that is no regular table, another cell can be a mistyped address.
+  const widths = new Set([heading ?? rows[1] ?? [], ...rows].map((row) => row.length));
+  const isMistyped = (cell: string): boolean => !hasAddress(cell) && MISTYPED_ADDRESS.test(cell);
+  return widths.size > 1 && rows.flat().some(isMistyped) ? undefined : readColumn(rows, column);
+}
+
+/** A row without an address in that column stays whole, so that it is either read or named as malformed. */
+function readColumn(rows: readonly Row[], column: number): string {
+  return rows.map((row) => (hasAddress(row[column]) ? row[column] : row.join(' '))).join('\n');
+}
+
+function hasAddress(cell = ''): boolean {
+  return cell.includes('@');
+}
+
+/** Reads the text once with each separator. Omits empty rows, and rules such as `|---|---|`. */
+function parseTables(text: string): readonly Table[] {
+  return ['\t', ';', ',', '|'].map((separator) => {
+    const rows = splitRows(text, separator).filter((row) => /[^\s|:+=,;-]/.test(row.join('')));
+    const first = rows.findIndex((row) => row.some(hasAddress));
+    const start = first < 0 ? rows.length : first;
+    const columns = rows.flatMap((row) => row.flatMap((cell, i) => (hasAddress(cell) ? [i] : [])));
+    return { head: rows.slice(0, start), body: rows.slice(start), columns: [...new Set(columns)] };
+  });
+}
+
+function splitRows(text: string, separator: string): readonly Row[] {
   const pattern = new RegExp(
     `(?: *"((?:[^"]|""){0,500})" *|([^${separator}\\r\\n]*))([${separator}\\r\\n]|$)`,
     'g',
@@ -86,18 +146,32 @@ function parseTable(text: string, separator: string): string[][] {
   return rows;
 }
 
-/** Ignores the other columns of a spreadsheet row that has an address. */
-function splitCells(line: string): readonly string[] {
-  return line.includes('@') ? line.split('\t').filter((cell) => cell.includes('@')) : [line];
+function removeQuotedNames(text: string): string {
+  return text.replaceAll(QUOTED_NAME, (quoted, bracket?: string) => bracket ?? quoted);
 }
 
-function listEntries(cell: string): readonly string[] {
+/** Returns the words that must be addresses. */
+function listEntries(text: string): readonly string[] {
+  return removeQuotedNames(text.replaceAll(LIST_MARKER, ''))
+    .replaceAll(BRACKETED_ADDRESS, '<$1>')
+    .replaceAll(COMMENT, ' ')
+    .split(/[\r\n;]/)
+    .flatMap(splitCells)
+    .flatMap(listCellEntries);
+}
+
+/** Ignores the other columns of a spreadsheet row that has an address, and the name in `Ana – ana@example.org`. */
+function splitCells(line: string): readonly string[] {
+  return hasAddress(line) ? line.split(/\t| [-–—] /).filter(hasAddress) : [line];
+}
+
+function listCellEntries(cell: string): readonly string[] {
   // The parts alternate between plain text and the content of angle brackets.
   return cell.split(/<([^<>]*)>/).flatMap((part, i, parts) => {
     if (i % 2 === 1) return [part.trim()];
-    const words = part.split(/[\s,，、]+/).filter(Boolean);
+    const words = part.split(/[\s,]+/).filter((word) => !/^[.。।]?$/.test(word));
     if (i === parts.length - 1) return words;
     // The words directly before a bracket are a name, as in `Lind, Bob <bob@example.org>`.
-    return words.slice(0, words.findLastIndex((word) => word.includes('@')) + 1);
+    return words.slice(0, words.findLastIndex(hasAddress) + 1);
   });
 }

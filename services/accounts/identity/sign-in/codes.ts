@@ -1,7 +1,7 @@
 /** Six-digit verification codes that the user receives in one place and enters in another. */
 import { randomInt, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../../../core/errors.ts';
-import { normalizeUnicode } from '../../../../core/portable/text/normalize-unicode.ts';
+import { normalizeCode } from '../../../../core/portable/text/typed-input.ts';
 
 const DIGITS = 6;
 
@@ -17,10 +17,6 @@ export function verifyCode(given: string, code: string): void {
   const typed = Buffer.from(normalizeCode(given));
   const wanted = Buffer.from(code);
   if (typed.length !== wanted.length || !timingSafeEqual(typed, wanted)) throw wrongCodeError();
-}
-
-export function normalizeCode(text: string): string {
-  return normalizeUnicode(text, 'NFKC').replaceAll(/[\s\-–.]+/g, '');
 }
 
 export function wrongCodeError(): ParleyError {

@@ -1,5 +1,6 @@
 /** Single-use recovery codes, which the user writes down in case they lose their second factor. */
 import { randomInt } from 'node:crypto';
+import { normalizeCode } from '../../../../core/portable/text/typed-input.ts';
 
 const COUNT = 10;
 /** Excludes look-alike characters. */
@@ -17,7 +18,9 @@ export function generateRecoveryCodes(): readonly string[] {
 
 /** Normalizes a code typed by the user. Returns undefined if the text cannot be a recovery code. */
 export function parseRecoveryCode(text: string): string | undefined {
-  const letters = text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
+  const letters = normalizeCode(text)
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]/g, '');
   if (letters.length !== GROUP * GROUPS) return undefined;
   return `${letters.slice(0, GROUP)}-${letters.slice(GROUP)}`;
 }

@@ -1,6 +1,6 @@
 /** Authenticator app codes (RFC 6238): six digits that change every 30 seconds. */
 import { Secret, TOTP } from 'otpauth';
-import { normalizeCode } from './codes.ts';
+import { normalizeCode } from '../../../../core/portable/text/typed-input.ts';
 
 const PERIOD_S = 30;
 /** Allows for clock drift on phones and for slow typing. */

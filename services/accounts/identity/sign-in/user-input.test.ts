@@ -19,9 +19,17 @@ function catchReason(work: () => unknown): Reason | undefined {
 }
 
 describe('sign-in input', () => {
-  it('a code has six digits, and may contain spaces, dashes or full-width digits', () => {
+  it('a code has six digits, and may contain spaces, dashes or digits of any script', () => {
     assert.match(generateCode(), /^\d{6}$/);
-    for (const typed of ['042917', ' 042 917 ', '042-917', '０４２９１７'])
+    for (const typed of [
+      '042917',
+      ' 042 917 ',
+      '042-917',
+      '０４２９１７',
+      '٠٤٢٩١٧',
+      '०४२ ९१७',
+      '\u200f042917\u200b',
+    ])
       assert.equal(
         catchReason(() => verifyCode(typed, '042917')),
         undefined,
@@ -62,6 +70,7 @@ describe('sign-in input', () => {
     assert.equal(new Set(codes).size, 10);
     for (const code of codes)
       assert.equal(parseRecoveryCode(code.toUpperCase().replace('-', ' ')), code);
+    assert.equal(parseRecoveryCode('ｋ٧ｍ२pーx۹qrs'), 'k7m2p-x9qrs');
     assert.equal(parseRecoveryCode('123456'), undefined);
   });
 
