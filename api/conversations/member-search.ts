@@ -139,10 +139,10 @@ function* readProfiles<T extends NamedMember>(
 function rankMembers(members: readonly NamedMember[], text: string): (NamedMember & Position)[] {
   const username = foldMention(text).trim().replace(/^@/, '');
   if (username === '') return members.map(({ name, role }) => ({ name, role, rank: role }));
-  const words = splitQueryLoosely(text).map((word) => ` ${word}`);
+  const spellings = splitQueryLoosely(text).map((words) => words.map((word) => ` ${word}`));
   const matches = ({ name }: NamedMember): boolean =>
     name.username === username ||
-    (words.length > 0 && words.every((word) => name.parts.includes(word)));
+    spellings.some((words) => words.length > 0 && words.every((word) => name.parts.includes(word)));
   return members
     .filter(matches)
     .map(({ name, role }) => ({ name, role, rank: Number(name.username !== username) }));

@@ -46,6 +46,32 @@ export const SEARCH_CASES: Readonly<Record<string, readonly SearchCase[]>> = {
     ['API를', ['API 문서']],
     ['homme', ['l’homme']],
   ],
+  'finds every Arabic and Hindi spelling from every other spelling': [
+    'हिन्दी,हिंदी',
+    'सम्बन्ध,संबंध,संबन्ध,सम्बंध',
+    'ठण्डा,ठंडा,ठन्डा',
+    'पञ्जाब,पंजाब,पन्जाब',
+    'गङ्गा,गंगा',
+    'गाँधी,गांधी,गान्धी',
+    'हूँ,हूं',
+    'गये,गए',
+    'नयी,नई',
+    'जाएँगे,जाएंगे,जायेंगे',
+    'عبد الله,عبدالله',
+    'أبو ظبي,أبوظبي',
+    'نور الدين,نورالدين',
+    'مسؤول,مسئول',
+  ].flatMap((forms) =>
+    forms.split(',').flatMap((form, _, all): SearchCase[] => [
+      [form, all],
+      [`"${form}"`, all],
+    ]),
+  ),
+  'does not mistake other Arabic and Hindi words for spellings': [
+    ['जन्म', [], ['जम्मू']],
+    ['कम', [], ['कंपनी']],
+    ['أبواب', [], ['أبو إبراهيم']],
+  ],
   'finds words in scripts without spaces': [
     ['会議', ['明日の会議は十時です']],
     ['議会', [], ['明日の会議']],

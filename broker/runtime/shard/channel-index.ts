@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { encodeId, getSlot, parseId } from '../../../core/ids.ts';
-import { foldText } from '../../../core/portable/search/name-search.ts';
+import { foldText, respellName } from '../../../core/portable/search/name-search.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type {
   ChannelMatch,
@@ -68,7 +68,7 @@ export class ChannelIndex {
       .filter((listing) => listing !== undefined)
       .sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1));
     const query = foldName(request.query);
-    const words = query.split(' ');
+    const spellings = respellName(query).map((spelling) => spelling.split(' '));
     const wantedKey = toChannelNameKey(request.query);
     const found = this.#sorted.filter(
       ({ slot, flags, name, nameKey, topic }) =>
@@ -77,7 +77,9 @@ export class ChannelIndex {
         (!request.defaultsOnly || (flags & FLAG.isDefault) !== 0) &&
         (request.exact
           ? nameKey === wantedKey
-          : words.every((word) => name.includes(word) || topic.includes(word))),
+          : spellings.some((words) =>
+              words.every((word) => name.includes(word) || topic.includes(word)),
+            )),
     );
     const matches: Plain<ChannelMatch>[] = [];
     for (const isPrefix of [true, false])

@@ -2,6 +2,7 @@
  * Decides which messages notify a user (docs/concepts/notifications.md). The push worker, the Activity list and the SDK
  * share these rules. The broker applies them to counts and follows (edited-mentions.ts and threads.ts).
  */
+import { listRespellings } from '../search/respellings.ts';
 import {
   countsAsMention,
   hasMention,
@@ -117,7 +118,9 @@ function containsKeyword(body: string, keyword: string): boolean {
   if (lastText?.body !== body)
     lastText = { body, variants: listVariants(body).map((text) => ({ text })) };
   const { variants } = lastText;
-  return listVariants(keyword).some((word) => variants.some((each) => containsWord(each, word)));
+  return listVariants(keyword)
+    .flatMap((word) => listRespellings(word))
+    .some((word) => variants.some((each) => containsWord(each, word)));
 }
 
 function containsWord(variant: TextVariant, word: string): boolean {

@@ -23,6 +23,7 @@ import {
   type SearchableMessage,
   type Snippet,
 } from './search-normalization.ts';
+import { listRespellings } from './respellings.ts';
 import { listVerbForms } from './verb-forms.ts';
 
 export interface Form {
@@ -48,6 +49,8 @@ export interface SearchableText {
 
 /** Limitation: any terms beyond this number are ignored. */
 const TERMS_MAX = 12;
+/** Keeps a query below the 1,024 clauses that OpenSearch allows. Only contrived words have more forms. */
+const FORMS_MAX = 32;
 /** The maximum number of matches per form. More would not fit in a snippet. */
 const MATCHES_MAX = 80;
 /**
@@ -94,16 +97,24 @@ const UMLAUT_PLURAL = /^(.*[äöü].+?)e[nr]?$/i;
 export function parseQuery(query: string): readonly Term[] {
   // After the split, the quoted phrases are at the odd indexes.
   const terms = query.split(PHRASE).flatMap((part, i) => {
-    if (i % 2 === 1) return [getSpellings(part).flatMap((phrase) => buildForm(phrase, 'phrase'))];
+    if (i % 2 === 1)
+      return [listQuerySpellings(part).flatMap((phrase) => buildForm(phrase, 'phrase'))];
     return part.split(/[^\S\ufeff]+|[、。，]/).map(buildWordForms);
   });
-  return terms.filter((forms) => forms.length > 0).slice(0, TERMS_MAX);
+  return terms
+    .filter((forms) => forms.length > 0)
+    .slice(0, TERMS_MAX)
+    .map((forms) => forms.slice(0, FORMS_MAX));
+}
+
+function listQuerySpellings(text: string): readonly string[] {
+  return getSpellings(text).flatMap((spelling) => listRespellings(spelling));
 }
 
 function buildWordForms(typed: string): Term {
   // Strip wildcards, which users add out of habit, and a trailing hyphen, which appears partway through typing `wi-fi`.
   const word = typed.replace(/^\*(?=[\p{L}\p{N}])|(?<=[\p{L}\p{N}])[*-]$/gu, '');
-  const spellings = getSpellings(word).map((spelling) => splitPieces(spelling).join(' '));
+  const spellings = listQuerySpellings(word).map((spelling) => splitPieces(spelling).join(' '));
   const spaced = spellings.map((spelling) => spelling.replaceAll(JOINER, ' '));
   const words = spellings
     .map((spelling) => spelling.replaceAll(JOINER, ''))

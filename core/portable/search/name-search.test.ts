@@ -79,7 +79,7 @@ describe('searching for names', () => {
     assert.deepEqual(splitQuery('Ruiz, Jean jean'), ['ruiz', 'jean']);
   });
 
-  it('broadens only queries in scripts without spaces, and leaves the indexed parts unchanged', () => {
+  it('broadens only queries that have other spellings, and leaves the indexed parts unchanged', () => {
     assert.deepEqual(broadenQuery('Jörg O’Malley'), []);
     assert.deepEqual(broadenQuery('山'), []);
     assert.deepEqual(broadenQuery('山田ゆき'), ['山 田 ゆ き', '山 田 ユ キ']);

@@ -3,7 +3,9 @@
  * width and word order, and accepts common substitutes for letters that a keyboard may not have. A name matches if
  * every word in the query is a prefix of one of the name's parts.
  */
+import { toAsciiDigits } from '../text/digits.ts';
 import { normalizeUnicode } from '../text/normalize-unicode.ts';
+import { listRespellings, type Respelling } from './respellings.ts';
 
 /** Matches one part of a name: either a run of letters, combining marks and digits, or a single symbol (emoji). */
 const PARTS = /[\p{L}\p{M}\p{N}]+|\p{So}/gu;
@@ -30,6 +32,16 @@ const LETTER = new RegExp(`[${Object.keys(LETTERS).join('')}]`, 'gu');
 const FIRST_UNSPACED = '\u2e80';
 const SPACE_BEFORE_UNSPACED = / (?=[\u2e80-\uffff])/g;
 const KATAKANA_OFFSET = 0x60;
+/** The Arabic article is optional in a name, except in عبد الرحمن and نور الدين. إلياس, إلهام and ألماس only look as if they had one. */
+const ARTICLE: readonly Respelling[] = [
+  [/(^|(?<!عبد) )ال(?!ياس|هام|ماس|دين)(?=\S{3})/g, ''],
+  [/(^| )(?!ال|عبد|ابو)(?=[ء-ي]{2})/g, 'ال'],
+];
+
+/** A list compares one query with each of its names. */
+let lastQuery:
+  | { readonly query: string; readonly words: readonly (readonly string[])[] }
+  | undefined;
 
 /** Normalizes text so that different ways of typing it compare equal. Word boundaries are preserved. */
 export function foldText(text: string): string {
@@ -38,9 +50,9 @@ export function foldText(text: string): string {
   return normalizeUnicode(bare, 'NFC').replace(LETTER, (letter) => LETTERS[letter] ?? letter);
 }
 
-/** Like `foldText`, but also ignores the difference between hiragana and katakana. */
+/** Like `foldText`, but also ignores the difference between hiragana and katakana, and the script of digits. */
 export function foldForSearch(text: string): string {
-  return toHiragana(foldText(text));
+  return loosen(foldText(text));
 }
 
 /** Returns the words of a query, each of which must be a prefix of one of the name's parts. Returns an empty list for an empty query. */
@@ -59,24 +71,45 @@ export function splitName(name: string): readonly string[] {
 
 /** Like `splitName`, but for comparing in memory: `山田 サクラ` also yields `山田さくら`. */
 export function splitNameLoosely(name: string): readonly string[] {
-  return listParts(name, true).map(toHiragana);
+  return listParts(name, true).map(loosen);
 }
 
-/** Returns the words to compare with the parts from `splitNameLoosely`. */
-export function splitQueryLoosely(query: string): readonly string[] {
-  return splitQuery(query).map(toHiragana);
+/** Returns the words to compare with the parts from `splitNameLoosely`, for each spelling of the query. */
+export function splitQueryLoosely(query: string): readonly (readonly string[])[] {
+  if (lastQuery?.query !== query) {
+    const spellings = respellName(loosen(splitQuery(query).join(' ')));
+    lastQuery = { query, words: spellings.map((each) => each.match(PARTS) ?? []) };
+  }
+  return lastQuery.words;
+}
+
+/** Returns a folded name, followed by its other spellings. */
+export function respellName(folded: string): readonly string[] {
+  return listRespellings(folded, ARTICLE);
+}
+
+export function expandDigraphs(written: string): string {
+  return written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
 }
 
 /**
- * Returns up to three more queries for an index of `splitName` parts: the query's separate characters as typed, in
- * hiragana and in katakana. Check their results with `matchesName`.
+ * Returns more queries for an index of `splitName` parts: the query's other spellings, and its separate characters as
+ * typed, in hiragana and in katakana. Check their results with `matchesName`.
  */
 export function broadenQuery(query: string): readonly string[] {
   const typed = splitQuery(query).join(' ');
   const spaced = Array.from(typed, (each) => (each >= FIRST_UNSPACED ? ` ${each}` : each)).join('');
   const forms = [spaced, toHiragana(spaced), shiftKana(spaced, /[ぁ-ゖ]/g, KATAKANA_OFFSET)];
-  const queries = new Set(forms.map((form) => splitQuery(form).join(' ')));
+  const queries = new Set(
+    [...respellName(typed), toAsciiDigits(typed), ...forms].map((form) =>
+      splitQuery(form).join(' '),
+    ),
+  );
   return [...queries].filter((each) => each !== typed);
+}
+
+function loosen(folded: string): string {
+  return toHiragana(toAsciiDigits(folded));
 }
 
 function toHiragana(text: string): string {
@@ -92,7 +125,7 @@ function listParts(name: string, joinsUnspaced: boolean): string[] {
     joinsUnspaced ? foldText(text).replace(SPACE_BEFORE_UNSPACED, '-') : foldText(text);
   const found = new Set<string>();
   const written = name.toLowerCase().normalize('NFC');
-  const other = written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
+  const other = expandDigraphs(written);
   collectParts(fold(name), found);
   if (other !== written) collectParts(fold(other), found);
   return [...found];
@@ -115,5 +148,7 @@ function collectParts(name: string, found: Set<string>): void {
 /** Whether the query matches a user or conversation with these names. An empty query matches everything. */
 export function matchesName(query: string, ...names: readonly string[]): boolean {
   const parts = names.flatMap(splitNameLoosely);
-  return splitQueryLoosely(query).every((word) => parts.some((part) => part.startsWith(word)));
+  return splitQueryLoosely(query).some((words) =>
+    words.every((word) => parts.some((part) => part.startsWith(word))),
+  );
 }

@@ -2,7 +2,7 @@
  * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
  * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.
  */
-import { foldText } from './name-search.ts';
+import { expandDigraphs, foldForSearch } from './name-search.ts';
 import { findGraphemeStart } from '../text/text-cleanup.ts';
 
 /** The searchable fields of a message. */
@@ -88,9 +88,6 @@ const LEAD_UNITS_MAX = 6;
 const NOT_ASCII = /[^\0-\x7f]/;
 /** A hyphen between digits is significant: `3-1` does not match `31`. */
 const JOINING = /[-'](?:(?<=[\p{L}\p{M}].)(?=[\p{L}\p{N}])|(?<=\p{N}.)(?=\p{L}))/gu;
-/** Letters that users type as two letters when they are not available on the keyboard. */
-const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
-const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LINK = /https?:\/\/|\bwww\./i;
 /** One percent-encoded character. Only valid UTF-8 matches, because a failure to decode is slow. */
 const PERCENT_ENCODED =
@@ -154,10 +151,6 @@ export function senderLabel(userId: string): string {
 /** Removes the scripts in which every character starts an index term. */
 export function removeUnspaced(text: string): string {
   return text.replace(UNSPACED_RUNS, '');
-}
-
-export function expandDigraphs(written: string): string {
-  return written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
 }
 
 /**
@@ -249,21 +242,11 @@ function foldCluster(cluster: string): Folds {
 
 function fold(cluster: string): string {
   if (cluster === '\u200b' || cluster === '\u200c') return JOINER;
-  return foldText(cluster)
+  return foldForSearch(cluster)
     .replace(/\p{Emoji_Modifier}/gu, '')
     .replace(/[\p{Pd}−]/gu, '-')
     .replace(/[、。]/g, ' ')
-    .replace(/\p{Nd}/gu, digitValue)
-    .replace(/[ァ-ヶ]/g, (katakana) => String.fromCharCode(katakana.charCodeAt(0) - 0x60))
     .replace(/[ךםןףץ]/g, (final) => String.fromCharCode(final.charCodeAt(0) + 1));
-}
-
-/** Unicode encodes every set of decimal digits as a contiguous run from 0 to 9. */
-function digitValue(digit: string): string {
-  const code = digit.codePointAt(0) ?? 0;
-  let before = 0;
-  while (/\p{Nd}/u.test(String.fromCodePoint(code - before - 1))) before++;
-  return String(before % 10);
 }
 
 /** Splits a spelling at spaces, at emoji and at transitions to or from an unspaced script, and strips surrounding punctuation. */

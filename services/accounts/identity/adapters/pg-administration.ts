@@ -4,6 +4,7 @@
  */
 import { BUILT_IN, BUILT_IN_NAME } from '../../../../core/application.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
+import { respellName } from '../../../../core/portable/search/name-search.ts';
 import { LOCKED_LINKS } from '../account-state.ts';
 import type { AppReference } from '../app-users/app-user-rules.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
@@ -161,7 +162,7 @@ const LIST_BEGUN: Statement = {
     order by user_id limit $3`,
   isRead: true,
 };
-/** Limitation: if there are more accounts than this, a search only matches at the start of a name part. */
+/** Limitation: if there are more accounts than this, a search only matches at the start of a name part, and as it is spelled. */
 const OPENED_MAX = 10_000;
 const ARE_MANY: Statement = {
   name: 'admin_users_many',
@@ -304,6 +305,7 @@ export class PgAdministration {
 
   async #scanUsers(page: UserPage): Promise<readonly UserRecord[]> {
     const { after, search, disabledOnly, limit } = page;
+    const spellings = respellName(search);
     const found: UserRecord[] = [];
     let behind = after === undefined ? FIRST_ID : toUuid('usr', after);
     const isByIndex = search !== '' && (await this.#database.query(ARE_MANY, [])).length > 0;
@@ -313,7 +315,8 @@ export class PgAdministration {
       const rows = await this.#database.query(list, [behind, disabledOnly, USERS_READ, ...hashes]);
       for (const row of rows) {
         const user = toUserRecord(row, this.#sealer);
-        if (matchesName(user, search) && matchesFilters(user, page)) found.push(user);
+        const isNamed = spellings.some((spelling) => matchesName(user, spelling));
+        if (isNamed && matchesFilters(user, page)) found.push(user);
         if (found.length === limit) return found;
       }
       if (rows.length < USERS_READ) return found;

@@ -2,8 +2,12 @@
  * The user search index: one row per name part (core/portable/search/name-search.ts), in byte order, so that a prefix search is an
  * index range scan under any database locale.
  */
-import { expandDigraphs } from '../../../../core/portable/search/search-normalization.ts';
-import { foldText, splitName, splitQuery } from '../../../../core/portable/search/name-search.ts';
+import {
+  expandDigraphs,
+  foldText,
+  splitName,
+  splitQuery,
+} from '../../../../core/portable/search/name-search.ts';
 import type { Value } from '../../../../platform/database/database.ts';
 
 interface Names {

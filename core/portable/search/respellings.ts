@@ -1,0 +1,56 @@
+/**
+ * Lists the equivalent spellings of Arabic and Hindi text. A search looks up each spelling of its query, so a new rule
+ * needs no change to a stored index. The rules apply to text from `foldText`.
+ */
+
+/** The replacement follows the pattern's first group, which is kept. */
+export type Respelling = readonly [pattern: RegExp, replacement: string];
+
+const RESPELLINGS: readonly Respelling[] = [
+  // Arabic compound names are written with or without a space: عبد الله, أبو بكر, نور الدين.
+  [/(عبد|ابو|(?= الله| الدين)) /g, ''],
+  [/(عبد(?=ا)|ابو(?=\S{3})|\S\S(?=الله|الدين))/g, ' '],
+  // The hamza of مسؤول and شؤون is also written on a ya.
+  [/([سش])و(?=و[لن])/g, 'ي'],
+  [/([سش])ي(?=و[لن])/g, 'و'],
+  // A Hindi nasal before a consonant is a half letter or a dot: हिन्दी, हिंदी.
+  [/[ङञणन]्(?=[क-घच-झट-ढत-धश-स])|म्(?=[प-भ])|ँ/g, 'ं'],
+  [/ं(?=[क-घच-झट-ढत-धश-स])/g, 'न्'],
+  [/ं(?=[प-भ])/g, 'म्'],
+  [/ं(?=[ट-ढ])/g, 'ण्'],
+  // A nasal vowel has a dot or a crescent: हूं, हूँ.
+  [/([अआउऊएह]|ा|ु|ू)ं/g, 'ँ'],
+  // A glide between vowels is optional: गये, गए and नयी, नई.
+  [/(\S)ये/g, 'ए'],
+  [/(\S)ए/g, 'ये'],
+  [/(\S)यी/g, 'ई'],
+  [/(\S)ई/g, 'यी'],
+  // These half letters are rare outside Sanskrit words.
+  [/ं(?=[च-झ])/g, 'ञ्'],
+  [/ं(?=[क-घ])/g, 'ङ्'],
+];
+/** Limitation: with more spellings than this, those that differ most from the text are omitted. */
+const SPELLINGS_MAX = 16;
+
+/** Returns the text, followed by its other spellings in the order of their number of changes. */
+export function listRespellings(text: string, moreRules: readonly Respelling[] = []): string[] {
+  if (!/[\u0600-\u097f]/.test(text)) return [text];
+  const found = new Set([text]);
+  // The loop also visits the spellings that it adds.
+  for (const spelling of found)
+    for (const [pattern, replacement] of [...RESPELLINGS, ...moreRules]) {
+      // A writer usually follows one convention throughout, so changing every place counts as one change.
+      for (let only = -1, places = 0; only < places; only++) {
+        if (found.size >= SPELLINGS_MAX) return [...found];
+        places = 0;
+        found.add(
+          spelling.replace(pattern, (written, kept: unknown) =>
+            places++ === only || only < 0
+              ? (typeof kept === 'string' ? kept : '') + replacement
+              : written,
+          ),
+        );
+      }
+    }
+  return [...found];
+}
