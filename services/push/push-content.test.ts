@@ -37,6 +37,17 @@ describe('notification content', () => {
     assert.deepEqual(bodies, ['📷 Photo', '📷 Foto', '📷 Photo']);
   });
 
+  it('marks the direction of a text whose first letter would mislead the phone', () => {
+    const bodies = ['شكرا means thanks.', 'iPhone لا يعمل', 'لا يعمل iPhone'].map(
+      (body) => buildPushMessage(createContext(body), { preview: 'full' }).body,
+    );
+    assert.deepEqual(bodies, [
+      '\u200eشكرا means thanks.',
+      '\u200fiPhone لا يعمل',
+      'لا يعمل iPhone',
+    ]);
+  });
+
   it('translates a missed call, and shows the text of an unknown call event', () => {
     const bodies = ['missed video 0', 'parked video 0'].map((data) => {
       const custom = { schema: 'parley.call/1', data: btoa(data) };

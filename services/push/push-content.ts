@@ -3,6 +3,7 @@ import { prefixSender } from '../../core/portable/i18n/catalog.ts';
 import { encodeId, decodeUuid } from '../../core/ids.ts';
 import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../core/portable/text/text-cleanup.ts';
+import { markDirection } from '../../core/portable/text/text-direction.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
@@ -38,7 +39,7 @@ export function buildPushMessage(
   { preview }: Pick<PushTarget, 'preview'>,
 ): PushMessage {
   const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = context;
-  const text = preview === 'full' ? buildPreview(context) : '';
+  const text = preview === 'full' ? markDirection(buildPreview(context)) : '';
   const conversationId = toConversationId(conversation);
   // Do not reveal anything about end-to-end encrypted messages to push providers.
   const isSealed = message.content?.sealed !== undefined;

@@ -45,7 +45,7 @@ export * from '../../../core/portable/messages/conversation-link.ts';
 export * from './internal/timeline/preview-rows.ts';
 export * from './internal/timeline/service-text.ts';
 export * from './internal/timeline/starts-unread.ts';
-export * from './internal/timeline/text-direction.ts';
+export { getTextDirection } from '../../../core/portable/text/text-direction.ts';
 export * from './internal/timeline/timer-unit.ts';
 export * from './internal/timeline/use-poll.ts';
 export { watchTopic } from './workspace/account-summary.ts';

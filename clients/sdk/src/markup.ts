@@ -8,4 +8,5 @@ export { foldMention as foldName } from '../../../core/portable/messages/mention
 export { MENTION_START, parseMarkup, toMarkup } from './markup/markup.ts';
 export type { MentionResolver, ParsedMarkup } from './markup/markup.ts';
 export { LINE_MARKERS } from '../../../core/portable/markup/parser.ts';
+export { type DirectedBlock, splitByDirection } from './markup/paragraphs.ts';
 export type { Segment } from './markup/segments.ts';

@@ -1,15 +1,12 @@
 /** Turns a catalog of ICU messages into strings and functions. docs/contribute/translating.md describes the format. */
 import { IntlMessageFormat } from 'intl-messageformat';
+import { RIGHT_TO_LEFT } from '../text/text-direction.ts';
 import { getDirection } from './languages.ts';
 
 interface Grammar {
   readonly you?: string;
   readonly grammar?: Partial<Record<'comma' | 'and' | 'youObject' | 'youIndirect', string>>;
 }
-
-/** Right-to-left scripts and directional controls. */
-const RIGHT_TO_LEFT =
-  /[\u0590-\u08ff\u200f\u202a-\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc]|[\ud802\ud803\ud83a\ud83b]/;
 
 /** The parameters in which callers pass `strings.you` for the reader. */
 const PERSON = /\b(?:by|who)\b/;

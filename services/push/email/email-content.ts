@@ -3,6 +3,7 @@ import { prefixSender } from '../../../core/portable/i18n/catalog.ts';
 import { summarizeMessage } from '../../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
+import { markDirection } from '../../../core/portable/text/text-direction.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
 import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
@@ -43,7 +44,7 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
       const text = includesText
         ? toLine(reminderText || buildExcerpt(message, recipient.language), TEXT_MAX)
         : '';
-      const line = text === '' ? toName(sender) : prefixSender(toName(sender), text);
+      const line = text === '' ? toName(sender) : prefixSender(toName(sender), markDirection(text));
       return isEncrypted ? link : `> ${line}\n${link}`;
     });
     return [`${strings.unread(messages.length)}: ${titles[i]}`, ...entries].join('\n\n');

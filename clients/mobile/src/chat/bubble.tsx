@@ -9,6 +9,7 @@ import {
 } from '@parley/sdk';
 import { useSendState } from '@parley/sdk/react';
 import { ActivityIndicator, Pressable, StyleSheet, View } from 'react-native';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { Avatar, useName, useNameColor } from '../account/avatar.tsx';
 import { isEncryptionProblem, SendProblem, Undecrypted } from '../encryption/message-problems.tsx';
 import { Attachments } from '../media/attachments.tsx';
@@ -180,7 +181,7 @@ export function QuoteView({ title, text }: { title: string; text: string }) {
         {title}
       </Label>
       <Label size="small" numberOfLines={2}>
-        {text}
+        {markDirection(text)}
       </Label>
     </View>
   );

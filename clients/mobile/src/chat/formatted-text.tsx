@@ -1,13 +1,13 @@
 /** Renders a message's text with its formatting, links and mentions. */
 import type { Text as MessageText } from '@parley/sdk';
-import { getTextDirection } from '@parley/sdk/internal';
-import { type Block, type Segment, toBlocks } from '@parley/sdk/markup';
+import { type DirectedBlock, type Segment, splitByDirection, toBlocks } from '@parley/sdk/markup';
 import { useClient, usePerson } from '@parley/sdk/react';
 import { findShortLinks } from '@parley/sdk/short-links';
 import { createContext, useContext, useMemo } from 'react';
 import { Platform, ScrollView, StyleSheet, Text, type TextStyle, View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
 import { canReorder } from '@parley/sdk/portable/i18n/catalog';
+import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import { language } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';
@@ -16,7 +16,6 @@ import { useColors } from '../ui/theme.ts';
 import { LinkContext } from './links.tsx';
 
 interface Flow {
-  readonly isRightToLeft: boolean;
   /** Keeps a link, code or a mention from reordering the sentence around it. */
   readonly isolate: (text: string, starts?: boolean, ends?: boolean) => string;
   /** A link takes the touch from the bubble. */
@@ -24,7 +23,6 @@ interface Flow {
 }
 
 const FlowContext = createContext<Flow>({
-  isRightToLeft: false,
   isolate: String,
   onLongPress: () => undefined,
 });
@@ -49,10 +47,12 @@ export function FormattedText({
   onLongPress: () => void;
 }) {
   const { accent } = useColors();
-  const blocks = useMemo(() => toBlocks({ ...text, findShortLinks }), [text]);
+  const blocks = useMemo(
+    () => splitByDirection(toBlocks({ ...text, findShortLinks }), getTextDirection(text.body)),
+    [text],
+  );
   const isMixed = canReorder(text.body, language);
   const flow: Flow = {
-    isRightToLeft: isMixed && getTextDirection(text.body) === 'rtl',
     isolate: (part, starts = true, ends = true) =>
       (isMixed && starts ? '\u2068' : '') + part + (isMixed && ends ? '\u2069' : ''),
     onLongPress,
@@ -75,11 +75,11 @@ export function FormattedText({
   );
 }
 
-function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { block: Block }) {
+function BlockView({ block }: { block: DirectedBlock }) {
+  const { is, pieces, direction, mark, level = 0, rows = [] } = block;
   const { inset, muted } = useColors();
-  const { isRightToLeft } = useContext(FlowContext);
-  if (is === 'text') return <Paragraph pieces={pieces} />;
-  if (is === 'heading') return <Paragraph pieces={pieces} isHeading />;
+  if (is === 'text') return <Paragraph direction={direction} pieces={pieces} />;
+  if (is === 'heading') return <Paragraph direction={direction} pieces={pieces} isHeading />;
   if (is === 'pre')
     return (
       <Label style={[styles.code, styles.leftToRight, { backgroundColor: inset }]}>
@@ -89,7 +89,7 @@ function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { bloc
   if (is === 'quote')
     return (
       <View style={[styles.quote, { marginVertical: 2, borderColor: muted }]}>
-        <Paragraph pieces={pieces} />
+        <Paragraph direction={direction} pieces={pieces} />
       </View>
     );
   if (is === 'table')
@@ -106,27 +106,32 @@ function BlockView({ block: { is, pieces, mark, level = 0, rows = [] } }: { bloc
           >
             {cells.map((cell, column) => (
               <View key={column} style={{ width: 124, padding: 6 }}>
-                <Paragraph pieces={cell} isHeading={row === 0} />
+                <Paragraph direction={direction} pieces={cell} isHeading={row === 0} />
               </View>
             ))}
           </View>
         ))}
       </ScrollView>
     );
-  const flexDirection = isRightToLeft === isMirrored ? 'row' : 'row-reverse';
+  const flexDirection = (direction === 'rtl') === isMirrored ? 'row' : 'row-reverse';
   return (
     <View style={{ flexDirection, gap: 6 }}>
       <View style={{ width: Math.min(level, 12) * 6 }} />
       <Label>{is === 'bullet' ? '•' : mark}</Label>
-      <Paragraph pieces={pieces} />
+      <Paragraph direction={direction} pieces={pieces} />
     </View>
   );
 }
 
-function Paragraph({ pieces, isHeading }: { pieces: readonly Segment[]; isHeading?: boolean }) {
-  const { isRightToLeft } = useContext(FlowContext);
+const DIRECTION_MARKS = { rtl: '\u200f', ltr: '\u200e', auto: '' };
+
+function Paragraph({
+  pieces,
+  direction,
+  isHeading,
+}: Pick<DirectedBlock, 'pieces' | 'direction'> & { isHeading?: boolean }) {
   // Android has no `writingDirection`, and takes each line's direction from its first strong character.
-  const mark = isRightToLeft ? '\u200f' : '';
+  const mark = DIRECTION_MARKS[direction];
   const groups: Segment[][] = [];
   for (const piece of pieces) {
     const marked = { ...piece, text: piece.text.replaceAll('\n', `\n${mark}`) };
@@ -139,7 +144,7 @@ function Paragraph({ pieces, isHeading }: { pieces: readonly Segment[]; isHeadin
       style={[
         { flexShrink: 1 },
         isHeading && STYLES['bold'],
-        isRightToLeft ? styles.rightToLeft : styles.leftToRight,
+        direction === 'rtl' ? styles.rightToLeft : styles.leftToRight,
       ]}
     >
       {mark}

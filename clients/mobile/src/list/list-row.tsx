@@ -8,6 +8,7 @@ import { summarize } from '../chat/content.ts';
 import { OnlineDot } from '../chat/presence.tsx';
 import { Receipt } from '../chat/receipt.tsx';
 import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { useTitle } from '../account/use-title.ts';
 import { useRoutes } from '../routes.ts';
@@ -106,7 +107,7 @@ function usePreview({ kind, last, draft, typing }: ConversationRow): [string, Co
   if (typing.length > 0) return [isGroup ? strings.isTyping(name) : strings.typing, 'accent'];
   if (draft) return [strings.draft(draft), 'danger'];
   if (last === undefined) return [strings.noMessages, 'muted'];
-  const text = summarize(last);
+  const text = markDirection(summarize(last));
   return [isGroup ? prefixSender(last.mine ? strings.youName : name, text) : text, 'muted'];
 }
 

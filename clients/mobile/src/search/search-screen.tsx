@@ -7,6 +7,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { FlatList, Pressable, StyleSheet, Text, View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';
 import { isolate } from '@parley/sdk/portable/i18n/catalog';
+import { getDirectionMark } from '@parley/sdk/portable/text/text-direction';
 import { language, strings } from '../i18n/strings.ts';
 import { SearchField } from '../ui/search-field.tsx';
 import { useTitle } from '../account/use-title.ts';
@@ -119,6 +120,7 @@ function Result({
           </Label>
         </View>
         <Label color="muted" numberOfLines={2}>
+          {getDirectionMark(snippet)}
           {!isScoped && senderUserId !== peer && `${isolate(sender, language)}: `}
           {edges.map((from, i) => (
             <Text key={i} style={i % 2 === 1 && { color: colors.text, fontWeight: '700' }}>

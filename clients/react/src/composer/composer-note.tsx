@@ -2,6 +2,7 @@
 import type { Conversation, Draft, Timeline } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import type { ReactNode, RefObject } from 'react';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { Icon } from '../ui/icons.tsx';
 import { useName } from '../names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
@@ -74,7 +75,7 @@ function ReplyPreview({ timeline, messageKey }: ReplyPreviewProps): ReactNode {
           : strings.replyTo(name || strings.someone)}
       </b>
       <span className="clip" dir="auto">
-        {message === undefined ? '…' : getRowSummary(message, client)}
+        {message === undefined ? '…' : markDirection(getRowSummary(message, client))}
       </span>
     </span>
   );

@@ -8,6 +8,7 @@ import {
   useDeferredValue,
   useState,
 } from 'react';
+import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { FormattedText } from '../markup/formatted-text.tsx';
@@ -170,19 +171,20 @@ const PREVIEW_UNITS_MAX = 16_000;
 function DraftPreview({ conversation }: { conversation: Conversation }): ReactNode {
   const client = useClient();
   const markup = useDeferredValue(useStore(conversation.draft).text.slice(0, PREVIEW_UNITS_MAX));
+  const text = parseDraft(markup, client, conversation);
   return (
     // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the arrow keys scroll a long preview
     <div
       className="draft-preview text"
       role="group"
       aria-label={strings.showPreview}
-      dir="auto"
+      dir={getTextDirection(text.body)}
       tabIndex={0}
     >
       {markup.trim() === '' ? (
         <span className="muted">{strings.writing.emptyPreview}</span>
       ) : (
-        <FormattedText text={parseDraft(markup, client, conversation)} isActive={false} />
+        <FormattedText text={text} isActive={false} />
       )}
     </div>
   );

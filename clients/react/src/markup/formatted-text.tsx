@@ -8,7 +8,7 @@ import { useLayout } from '../ui/layout.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
 import { lazyScreen } from '../ui/lazy-screen.tsx';
 import { useHost, useRoot } from '../ui/host.ts';
-import { useHasFeature } from '@parley/sdk/internal';
+import { getTextDirection, useHasFeature } from '@parley/sdk/internal';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { type Block, isListItem, type Segment, toBlocks } from '@parley/sdk/markup';
 import { ProfileButton } from '../people/profile-button.tsx';
@@ -28,23 +28,37 @@ interface FormattedTextProps {
   readonly isActive: boolean;
 }
 
+const useParagraphs = lazyModule(() => import('./paragraphs.ts'));
+
+/** The enclosing element must have the direction that `getTextDirection` returns for the text. */
 export const FormattedText = memo(function FormattedText({
   text,
   isActive,
 }: FormattedTextProps): ReactNode {
   const findShortLinks = useShortLinks(text.body);
-  const cards = useMemo(
-    () =>
-      groupAdjacent(
-        toBlocks({ ...text, findShortLinks }),
-        (first, next) => first.card === next.card,
-      ),
-    [text, findShortLinks],
-  );
+  const direction = getTextDirection(text.body);
+  const paragraphs = useParagraphs(direction !== 'auto');
+  const cards = useMemo(() => {
+    const blocks = toBlocks({ ...text, findShortLinks });
+    return groupAdjacent<Block & { direction?: string }>(
+      paragraphs?.splitByDirection(blocks, direction) ?? blocks,
+      (first, next) => first.card === next.card,
+    );
+  }, [text, findShortLinks, paragraphs, direction]);
   // The blocks are never reordered, so it is safe to use the index as the key.
   return cards.map((blocks, i) => (
     <Card key={i} color={blocks[0].card?.type.slice('card_'.length)}>
-      <BlockList blocks={blocks} isActive={isActive} />
+      {groupAdjacent(blocks, (first, next) => first.direction === next.direction).map((run, at) => {
+        const list = <BlockList key={at} blocks={run} isActive={isActive} />;
+        const { direction: own = direction } = run[0];
+        return own === direction ? (
+          list
+        ) : (
+          <div key={at} dir={own}>
+            {list}
+          </div>
+        );
+      })}
     </Card>
   ));
 });

@@ -3,17 +3,20 @@ import { type Quote, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../names/use-title.ts';
 import { divideClusters } from '@parley/sdk/markup';
+import { getDirectionMark } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 
 export function MessageSummary({ source }: { readonly source: SummarySource }): ReactNode {
   const parts = useMemo(() => toSummaryParts(source, strings), [source]);
-  return parts.map(({ text, userId }, i) =>
+  const mark = getDirectionMark(parts.map(({ text }) => text).join(''));
+  const shown = parts.map(({ text, userId }, i) =>
     userId === undefined ? (
       divideClusters(text)
     ) : (
       <MentionName key={i} userId={userId} written={divideClusters(text)} />
     ),
   );
+  return [mark, ...shown];
 }
 
 /** Reserves space for the line while the quote is loading. */

@@ -16,6 +16,7 @@ import { type FileRef, type OpenedFile, useOpenedFile, useConversationScope } fr
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
 import { useRoot } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { getFlip } from '../i18n/direction.ts';
 
 interface ViewerProps extends FileRef {
@@ -84,7 +85,7 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
       />
       {caption !== '' && view.zoom === 1 && (
         <p className="viewer-caption" dir="auto">
-          <span>{caption}</span>
+          <span>{markDirection(caption)}</span>
         </p>
       )}
     </ViewerDialog>

@@ -2,6 +2,7 @@
 import { type ScheduledItem, cancelScheduled, updateScheduled } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { getReason } from '../text/reason-text.ts';
 import { MessagePointer } from './message-pointer.tsx';
@@ -88,7 +89,7 @@ function ItemRow({ item, onEdit }: { item: ScheduledItem; onEdit: () => void }):
       />
       {message?.text && (
         <p className="scheduled-text" dir="auto">
-          {message.text.body}
+          {markDirection(message.text.body)}
         </p>
       )}
       {message?.attachments && <p className="note">{text.files(message.attachments.length)}</p>}

@@ -23,6 +23,7 @@ import { describeChannelError } from '@parley/react/internal/channels/channel-er
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { RequestStatus, useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 
 const UNAVAILABLE = ['CONVERSATION_UNKNOWN', 'SCOPE_REQUIRED', 'FEATURE_DISABLED', 'BAD_ID'];
 
@@ -121,7 +122,7 @@ function PreviewMessage({
       <SenderAvatar userId={userId} />
       <div className="bubble">
         <Byline userId={userId} name={name} time={time} isActive />
-        <div className="text" dir="auto">
+        <div className="text" dir={getTextDirection(text?.body)}>
           {text ? <FormattedText text={text} isActive /> : fallback}
         </div>
         {attachments?.map((file) => (

@@ -9,6 +9,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '@parley/react/internal/media/file-kind.ts';
 import { FormattedText } from '@parley/react/internal/markup/formatted-text.tsx';
+import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import '../styles/pages.css';
 
 interface MessageItemProps {
@@ -63,7 +64,7 @@ function MessageContent({ message }: { readonly message: Message | undefined }):
   const { text, poll, fallback, attachments = [] } = content;
   return (
     <>
-      <div className="text" dir="auto">
+      <div className="text" dir={getTextDirection(text?.body)}>
         {text?.body ? <FormattedText text={text} isActive /> : (poll?.question ?? fallback)}
       </div>
       {attachments.map((file, i) => (

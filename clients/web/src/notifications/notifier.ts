@@ -18,6 +18,7 @@ import { getNotificationState, useNotificationState } from '../status/notificati
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getRowSummary } from '@parley/react/internal/timeline/row-text.ts';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { waitForWorker } from '../worker/activation.ts';
 import { setCurrentNotifications, useNotifications } from '../unread/current-notifications.ts';
 import { loadReminderText } from './reminder-text.ts';
@@ -169,7 +170,9 @@ async function showNotification(
   // The page can close before a disappearing message expires, which would leave its text on screen.
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;
   const text =
-    row === undefined || disappears ? strings.alertWithoutText : getRowSummary(row, client);
+    row === undefined || disappears
+      ? strings.alertWithoutText
+      : markDirection(getRowSummary(row, client));
   const body = reminder ?? (info.kind === 'group' ? prefixSender(sender, text) : text);
   const icon = getNotificationIcon();
   const data = threadRoot ? `${id}/${sequence}` : id;

@@ -10,6 +10,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { divideClusters } from '@parley/sdk/markup';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
+import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName } from '../excerpts/message-item.tsx';
 import { MediaTiles } from './media-tiles.tsx';
@@ -100,7 +101,7 @@ function WholeResult({ hit, onOpen }: ResultProps): ReactNode {
         }
         onOpen={() => onOpen(conversationId, sequence)}
       >
-        <div className="text" dir="auto">
+        <div className="text" dir={getTextDirection(start === -1 ? snippet : text)}>
           {start !== -1 && divideClusters(text.slice(0, start))}
           {quote?.deleted ? strings.messageDeleted : <HighlightedSnippet hit={hit} />}
           {start !== -1 && divideClusters(text.slice(start + snippet.length))}
@@ -144,7 +145,7 @@ function ResultRow({ hit, isCurrent, onOpen }: ResultProps): ReactNode {
         </span>
       </span>
       <span className="when">{useTimes().formatShort(hit.timeMs)}</span>
-      <span className="preview clip" dir="auto">
+      <span className="preview clip" dir={getTextDirection(hit.snippet)}>
         {(isGroup || isMine) && (
           <>
             <bdi>{senderName}</bdi>:{' '}

@@ -3,6 +3,7 @@ import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { summarizeMessage, type User } from '@parley/sdk';
 import { decryptPush } from '@parley/sdk/e2ee';
 import { indexedDbStore } from '@parley/sdk/indexeddb';
+import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import type { DecryptorScope } from './decryption-state.ts';
 
 (globalThis as DecryptorScope).describePush = async (push, { userId, labels }) => {
@@ -28,8 +29,11 @@ import type { DecryptorScope } from './decryption-state.ts';
     if (text === '') return undefined;
     // Without a name, a group's message must still not look like a DM.
     return message.group
-      ? { title: message.group.name || labels.group, body: prefixSender(sender, text) }
-      : { title: sender, body: text };
+      ? {
+          title: message.group.name || labels.group,
+          body: prefixSender(sender, markDirection(text)),
+        }
+      : { title: sender, body: markDirection(text) };
   } finally {
     await store.close();
   }

@@ -1,0 +1,2 @@
+/** A separate module keeps the rules for mixed directions out of the first load. */
+export { splitByDirection } from '@parley/sdk/markup';
