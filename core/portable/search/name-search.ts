@@ -57,7 +57,12 @@ export function foldForSearch(text: string): string {
 
 /** Returns the words of a query, each of which must be a prefix of one of the name's parts. Returns an empty list for an empty query. */
 export function splitQuery(query: string): readonly string[] {
-  return [...new Set(foldText(query).replaceAll("'", '').match(PARTS) ?? [])];
+  return [...new Set(listWords(query))];
+}
+
+/** Keeps repeated words, because `عبد` can start two compound names. */
+function listWords(query: string): readonly string[] {
+  return foldText(query).replaceAll("'", '').match(PARTS) ?? [];
 }
 
 /**
@@ -77,7 +82,7 @@ export function splitNameLoosely(name: string): readonly string[] {
 /** Returns the words to compare with the parts from `splitNameLoosely`, for each spelling of the query. */
 export function splitQueryLoosely(query: string): readonly (readonly string[])[] {
   if (lastQuery?.query !== query) {
-    const spellings = respellName(loosen(splitQuery(query).join(' ')));
+    const spellings = respellName(loosen(listWords(query).join(' ')));
     lastQuery = { query, words: spellings.map((each) => each.match(PARTS) ?? []) };
   }
   return lastQuery.words;
@@ -100,8 +105,9 @@ export function broadenQuery(query: string): readonly string[] {
   const typed = splitQuery(query).join(' ');
   const spaced = Array.from(typed, (each) => (each >= FIRST_UNSPACED ? ` ${each}` : each)).join('');
   const forms = [spaced, toHiragana(spaced), shiftKana(spaced, /[ぁ-ゖ]/g, KATAKANA_OFFSET)];
+  const respelled = respellName(listWords(query).join(' '));
   const queries = new Set(
-    [...respellName(typed), toAsciiDigits(typed), ...forms].map((form) =>
+    [...respelled, toAsciiDigits(typed), ...forms].map((form) =>
       splitQuery(form).join(' '),
     ),
   );
