@@ -107,9 +107,7 @@ export function broadenQuery(query: string): readonly string[] {
   const forms = [spaced, toHiragana(spaced), shiftKana(spaced, /[ぁ-ゖ]/g, KATAKANA_OFFSET)];
   const respelled = respellName(listWords(query).join(' '));
   const queries = new Set(
-    [...respelled, toAsciiDigits(typed), ...forms].map((form) =>
-      splitQuery(form).join(' '),
-    ),
+    [...respelled, toAsciiDigits(typed), ...forms].map((form) => splitQuery(form).join(' ')),
   );
   return [...queries].filter((each) => each !== typed);
 }
