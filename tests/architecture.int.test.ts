@@ -59,7 +59,7 @@ const ONLY = splitWords({
   'clients/sdk': 'core/portable',
   // The server library contains a compiled copy of this folder.
   'core/model-stream': '',
-  'clients/server-node': 'proto core/model-stream',
+  'clients/server-node': 'proto core/model-stream core/portable',
   'clients/i18n': 'core/portable',
   'clients/react': 'clients/sdk clients/i18n',
   'clients/web': 'clients/sdk clients/i18n clients/react',

@@ -133,7 +133,7 @@ function buildServerLibrary(log) {
   const folder = 'clients/server-node';
   step(
     'server-library',
-    hashTree([folder, 'proto/gen', 'core/model-stream']),
+    hashTree([folder, 'proto/gen', 'core/model-stream', 'core/portable']),
     `${folder}/dist`,
     () => {
       log('Compiling the server library ...');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { MARKDOWN_MAX, splitMarkdown } from '../../clients/server-node/src/split-markdown.ts';
+import { MARKDOWN_MAX, splitMarkdown } from '../../core/portable/markup/split-markdown.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 
 const removeFences = (text: string) => text.replaceAll(/[`~\s]/g, '');

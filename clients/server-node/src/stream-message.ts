@@ -6,7 +6,7 @@ import type { Output } from './messages.ts';
 import { dropHalfCharacter, Preview } from './preview.ts';
 import { findProgress, type Progress } from './progress.ts';
 import { callWithRetries, type ParleyOptions } from './retries.ts';
-import { MARKDOWN_MAX, splitMarkdown } from './split-markdown.ts';
+import { MARKDOWN_MAX, splitMarkdown } from '../../../core/portable/markup/split-markdown.ts';
 
 export interface StreamRequest {
   readonly conversation?: string | undefined;

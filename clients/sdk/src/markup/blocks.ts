@@ -5,7 +5,7 @@
 import type { Entity } from '../protocol/contract.ts';
 import { divideFormattedClusters } from '../../../../core/portable/text/long-clusters.ts';
 import { EntityIndex, type Layer, type Span } from './entity-index.ts';
-import type { LinkFinder } from './links.ts';
+import type { LinkFinder } from '../../../../core/portable/markup/links.ts';
 import { LINE_MARKERS } from '../../../../core/portable/markup/parser.ts';
 import { COST, type Rendering, type Segment, splitSegments } from './segments.ts';
 import { type Alignment, findTable, type Table } from './table.ts';

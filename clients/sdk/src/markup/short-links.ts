@@ -1,6 +1,6 @@
 /** Finds addresses without a scheme, such as www.example.org and mira@example.org. This file loads on demand. */
 import { LinkifyIt } from 'linkify-it';
-import type { LinkMatch } from './links.ts';
+import type { LinkMatch } from '../../../../core/portable/markup/links.ts';
 
 const SHORT = new LinkifyIt({ fuzzyLink: true, fuzzyEmail: true, maxLength: 2_048 });
 
