@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { MARKDOWN_MAX, splitMarkdown } from '../../core/portable/markup/split-markdown.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
+import { testSplitCases } from './split-cases.ts';
 
 const removeFences = (text: string) => text.replaceAll(/[`~\s]/g, '');
 
@@ -20,18 +21,5 @@ describe('splitting a long answer', () => {
     fc.assert(property, { seed: TEST_SEED });
   });
 
-  for (const lead of ['- ', '  12. ', '- Run `a`: '])
-    it(`recognizes a code fence after "${lead}"`, () => {
-      const lines = '  npm i\n'.repeat(1_100);
-      const [head, rest] = splitMarkdown(`${lead}\`\`\`sh\n${lines}`);
-      assert.ok(head.endsWith('npm i\n```') && rest.startsWith('```sh\n  npm i'));
-      const closed = `${lead}\`\`\`sh\n  ls\n  \`\`\`\n${lines}`;
-      assert.equal(splitMarkdown(closed).join(''), closed);
-    });
-
-  for (const start of ['Start a block with ```', 'Run ```npm install\nnpm test```'])
-    it(`leaves the prose after ${JSON.stringify(start)} unchanged`, () => {
-      const text = `${start}\n${'Then some text.\n'.repeat(600)}`;
-      assert.equal(splitMarkdown(text).join(''), text);
-    });
+  testSplitCases(splitMarkdown);
 });

@@ -1,28 +1,97 @@
-/** Divides an answer that is too long for one message. */
+/**
+ * Divides an answer that is too long for one message. The Python library has a port of this file, and both run against
+ * `tests/agents/split-markdown.cases.json`.
+ */
 
 /** The server counts code points, so this many UTF-16 units always fit. */
 export const MARKDOWN_MAX = 8_000;
 /** Leaves room to close a code block. */
 const HEAD_MAX = MARKDOWN_MAX - 100;
-const FENCE = /^( {0,8}(`{3,20}|~{3,20}))([^`]{0,50})$/;
-/** The converter also accepts a fence after other text, such as a list marker. */
-const BEFORE_FENCE = /^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)/;
-/** Such a line more often mentions a fence, or closes an unrecognized one, than opens a block. */
-const PROSE_AND_BARE_FENCE = /^[-*+>\d.)\s]*[^-*+>\d.)\s`~].*```\s*$/;
+/** A longer table header is not repeated, so that each message makes progress. */
+const HEADER_MAX = 2_000;
+/** The indentation and the markers of the quotes and list items that contain a line. */
+const PREFIX = /^(?:[ \t>]|[-*+] |[0-9]{1,9}[.)] ){0,24}/;
+const FENCE = /^(?:`{3,20}(?=[^`]*$)|~{3,20})/;
+const FENCE_LINE_MAX = 100;
+const DELIMITER_ROW = /^(?=.*\|)(?=.*-)[-:| \t]+$/;
 
-/** Splits after a paragraph, line or word if possible. A code block continues in the second part. */
+interface Line {
+  readonly from: number;
+  /** The prefix with spaces instead of list markers, as it appears on the following lines. */
+  readonly indent: string;
+  readonly content: string;
+}
+
+/**
+ * Splits after a paragraph, line or word if possible. The second part reopens a code block, or repeats a table's header.
+ */
 export function splitMarkdown(text: string): readonly [head: string, rest: string] {
-  const window = text.slice(0, HEAD_MAX).replace(/[\uD800-\uDBFF]$/, '');
-  const end = ['\n\n', '\n', ' ']
-    .map((separator) => window.lastIndexOf(separator) + separator.length)
-    .find((index) => index > HEAD_MAX / 2);
-  const head = window.slice(0, end);
-  const rest = text.slice(head.length);
-  let open: RegExpExecArray | null = null;
-  for (const line of head.split('\n')) {
-    const fence = FENCE.exec(line.replace(BEFORE_FENCE, ''));
-    if (open === null) open = PROSE_AND_BARE_FENCE.test(line) ? null : fence;
-    else if (fence?.[2]?.startsWith(open[2] ?? '') && fence[3]?.trim() === '') open = null;
+  const fitting = text.slice(0, HEAD_MAX).replace(/[\uD800-\uDBFF]$/, '');
+  const end =
+    ['\n\n', '\n', ' ']
+      .map((separator) => fitting.lastIndexOf(separator) + separator.length)
+      .find((index) => index > HEAD_MAX / 2) ?? fitting.length;
+  const [head, rest] = [text.slice(0, end), text.slice(end)];
+  const [next = ''] = rest.split('\n', 1);
+  const lines = readLines(head + next);
+  const { code, table } = findOpenBlock(lines);
+  if (code !== undefined) {
+    const { indent, content } = code;
+    const opening = `${indent}${content.slice(0, FENCE_LINE_MAX)}\n`;
+    return [
+      `${head.trimEnd()}\n${indent}${FENCE.exec(content)?.[0]}`,
+      opening + (head.endsWith('\n') ? '' : indent) + rest,
+    ];
   }
-  return open === null ? [head, rest] : [`${head.trimEnd()}\n${open[1]}`, `${open[0]}\n${rest}`];
+  const header = table.map(({ indent, content }) => `${indent}${content}\n`).join('');
+  const [first] = table;
+  if (first === undefined || header.length > HEADER_MAX) return [head, rest];
+  // A header stays with its first row.
+  const hasRow = lines.indexOf(first) < lines.length - 3 || !head.endsWith('\n');
+  return hasRow ? [head, header + rest] : [text.slice(0, first.from), text.slice(first.from)];
+}
+
+function readLines(text: string): Line[] {
+  let from = 0;
+  return text.split('\n').map((source) => {
+    const [prefix = ''] = PREFIX.exec(source) ?? [];
+    const indent = prefix.replace(/[^\t>]/g, ' ').slice(0, 40);
+    const line = { from, indent, content: source.slice(prefix.length) };
+    from += source.length + 1;
+    return line;
+  });
+}
+
+/** Returns the opening fence of the code block, or the first two lines of the table, that continues on the last line. */
+function findOpenBlock(lines: readonly Line[]): { code: Line | undefined; table: Line[] } {
+  let code: Line | undefined;
+  let table: Line[] = [];
+  let previous: Line | undefined;
+  for (const line of lines) {
+    // A code block ends with its quote.
+    if (code !== undefined && countQuotes(line) < countQuotes(code)) code = undefined;
+    const isFence = line !== lines.at(-1) && FENCE.test(line.content);
+    if (code !== undefined) {
+      if (isFence && closesFence(line, code)) code = undefined;
+    } else if (isFence) [code, table] = [line, []];
+    else if (!line.content.includes('|')) table = [];
+    else if (table.length === 0 && previous?.content.includes('|'))
+      table = DELIMITER_ROW.test(line.content) ? [previous, line] : [];
+    previous = line;
+  }
+  return { code, table };
+}
+
+function closesFence(line: Line, opening: Line): boolean {
+  const fence = FENCE.exec(line.content)?.[0] ?? '';
+  return (
+    fence === line.content.trimEnd() &&
+    fence.startsWith(FENCE.exec(opening.content)?.[0] ?? '') &&
+    countQuotes(line) === countQuotes(opening) &&
+    line.indent.length < opening.indent.length + 4
+  );
+}
+
+function countQuotes({ indent }: Line): number {
+  return indent.split('>').length - 1;
 }

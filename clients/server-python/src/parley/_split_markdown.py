@@ -1,27 +1,90 @@
-"""Divides an answer that is too long for one message."""
+"""Divides an answer that is too long for one message. This is a port of core/portable/markup/split-markdown.ts."""
 
 import re
+from typing import NamedTuple
 
 MARKDOWN_MAX = 8_000
 # Leaves room to close a code block.
 _HEAD_MAX = MARKDOWN_MAX - 100
-_FENCE = re.compile(r"( {0,8}(`{3,20}|~{3,20}))([^`]{0,50})")
-# The converter also accepts a fence after other text, such as a list marker.
-_BEFORE_FENCE = re.compile(r"^(?!\s*```)(?:(?!```).)+(?=`{3,}[\w#+-]*\s*$)", re.ASCII)
-# Such a line more often mentions a fence, or closes an unrecognized one, than opens a block.
-_PROSE_AND_BARE_FENCE = re.compile(r"^[-*+>\d.)\s]*[^-*+>\d.)\s`~].*```\s*$", re.ASCII)
+# A longer table header is not repeated, so that each message makes progress.
+_HEADER_MAX = 2_000
+# The indentation and the markers of the quotes and list items that contain a line.
+_PREFIX = re.compile(r"(?:[ \t>]|[-*+] |[0-9]{1,9}[.)] ){0,24}")
+_FENCE = re.compile(r"`{3,20}(?=[^`]*$)|~{3,20}")
+_FENCE_LINE_MAX = 100
+_DELIMITER_ROW = re.compile(r"(?=.*\|)(?=.*-)[-:| \t]+$")
+
+
+class _Line(NamedTuple):
+    start: int
+    indent: str
+    """The prefix with spaces instead of list markers, as it appears on the following lines."""
+    content: str
 
 
 def split_markdown(text: str) -> tuple[str, str]:
-    """Splits after a paragraph, line or word if possible. A code block continues in the second part."""
+    """Splits after a paragraph, line or word if possible. The rest reopens a code block or repeats a table's header."""
     ends = (text.rfind(separator, 0, _HEAD_MAX) + len(separator) for separator in ("\n\n", "\n", " "))
     end = next((index for index in ends if index > _HEAD_MAX / 2), _HEAD_MAX)
     head, rest = text[:end], text[end:]
-    opening: re.Match[str] | None = None
-    for line in head.split("\n"):
-        fence = _FENCE.fullmatch(_BEFORE_FENCE.sub("", line))
-        if opening is None:
-            opening = None if _PROSE_AND_BARE_FENCE.match(line) else fence
-        elif fence and fence[2].startswith(opening[2]) and not fence[3].strip():
-            opening = None
-    return (head, rest) if opening is None else (f"{head.rstrip()}\n{opening[1]}", f"{opening[0]}\n{rest}")
+    lines = _read_lines(head + rest.partition("\n")[0])
+    code, table = _find_open_block(lines)
+    if code:
+        opening = f"{code.indent}{code.content[:_FENCE_LINE_MAX]}\n"
+        return (
+            f"{head.rstrip()}\n{code.indent}{_match(_FENCE, code.content)}",
+            opening + ("" if head.endswith("\n") else code.indent) + rest,
+        )
+    header = "".join(f"{line.indent}{line.content}\n" for line in table)
+    if not table or len(header) > _HEADER_MAX:
+        return head, rest
+    # A header stays with its first row.
+    has_row = lines.index(table[0]) < len(lines) - 3 or not head.endswith("\n")
+    return (head, header + rest) if has_row else (text[: table[0].start], text[table[0].start :])
+
+
+def _read_lines(text: str) -> list[_Line]:
+    lines, start = [], 0
+    for source in text.split("\n"):
+        prefix = _match(_PREFIX, source)
+        lines.append(_Line(start, re.sub(r"[^\t>]", " ", prefix)[:40], source[len(prefix) :]))
+        start += len(source) + 1
+    return lines
+
+
+def _find_open_block(lines: list[_Line]) -> tuple[_Line | None, list[_Line]]:
+    """Returns the opening fence of the code, or the first two lines of the table, that continues on the last line."""
+    code: _Line | None = None
+    table: list[_Line] = []
+    previous: _Line | None = None
+    for line in lines:
+        # A code block ends with its quote.
+        if code and line.indent.count(">") < code.indent.count(">"):
+            code = None
+        is_fence = line is not lines[-1] and _FENCE.match(line.content)
+        if code:
+            if is_fence and _closes_fence(line, code):
+                code = None
+        elif is_fence:
+            code, table = line, []
+        elif "|" not in line.content:
+            table = []
+        elif not table and previous and "|" in previous.content:
+            table = [previous, line] if _DELIMITER_ROW.match(line.content) else []
+        previous = line
+    return code, table
+
+
+def _closes_fence(line: _Line, opening: _Line) -> bool:
+    fence = _match(_FENCE, line.content)
+    return (
+        fence == line.content.rstrip()
+        and fence.startswith(_match(_FENCE, opening.content))
+        and line.indent.count(">") == opening.indent.count(">")
+        and len(line.indent) < len(opening.indent) + 4
+    )
+
+
+def _match(pattern: re.Pattern[str], text: str) -> str:
+    found = pattern.match(text)
+    return found[0] if found else ""
