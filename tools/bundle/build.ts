@@ -30,6 +30,7 @@ const BUNDLED = new Set([
   'commander',
   'gemoji',
   'jose',
+  'markdown-it',
   'otpauth',
   'pg',
   'pino',

@@ -1,6 +1,7 @@
 /** Converts Slack's mrkdwn and Mattermost's Markdown, including their links, mentions and emoji names. */
 import { decodeId } from '../id-format.ts';
 import { normalizeLineEnds } from '../text/text-cleanup.ts';
+import { encodeSpaces, isLinkable } from './link-target.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
@@ -20,8 +21,6 @@ export interface NameResolver {
   readonly isMarkdownHook?: boolean;
 }
 
-const URL_MAX = 2048;
-const LINKABLE = /^(?:https?|mailto|tel):/i;
 /** Any other text in angle brackets is literal. Templates often leave `a > b` and `List<T>` in a label unescaped. */
 const REFERENCE =
   /<(@[\w.-]+|#[A-Z][A-Z\d]+|#[\w-]+(?=\|)|!(?:here|channel|everyone|group)|!(?:subteam|date)\^[^<>|\n]+|(?:mailto:|tel:|[a-zA-Z][a-zA-Z\d+.-]{1,20}:\/\/)(?:[^<>|\s]+|[^<>|\n]+(?=\|)))(?:\|((?: [<>]=? |<\w+>|[^<>\n]){0,3000}))?>/y;
@@ -48,14 +47,6 @@ export function convertMarkdown(source: string, names: NameResolver): FormattedT
   return out.build();
 }
 
-/** Converts a backend's or bot's Markdown. Mentions and emoji names stay text, because a language model may have written them. */
-export function convertPlainMarkdown(source: string): FormattedText {
-  const names = { getUserName: () => undefined, emoji: { resolve: () => undefined } };
-  const out = new TextWriter();
-  new DialectWriter(out, names).markdown(source.trim(), { isGenerated: true });
-  return out.build();
-}
-
 export class DialectWriter {
   readonly #out: TextWriter;
   readonly #names: NameResolver;
@@ -75,18 +66,15 @@ export class DialectWriter {
     });
   }
 
-  markdown(source: string, { isGenerated = false }: Pick<Syntax, 'isGenerated'> = {}): void {
+  markdown(source: string): void {
     const out = this.#out;
     let codeEnd = -1;
     const syntax: Syntax = {
       out,
       isMarkdown: true,
-      isGenerated,
       tokenAt: (line, at) => this.#markdownTokenAt(line, at),
-      writeUrl: (text) => this.#writeBareUrl(text),
+      writeUrl: (url) => (/^https?:\/\/./i.test(url) ? this.link(url) : out.write(url)),
       writeLine: (line, previous) => {
-        // Models put code in fences, and indent the paragraphs of a list item.
-        if (isGenerated) return false;
         const mayBeCode = previous.trim() === '' || codeEnd === out.length - 1;
         if (!mayBeCode || !/^(?: {4}|\t)\s*(?![-*+] |\d+\. )\S/.test(line)) return false;
         out.within({ type: 'code' }, () => out.write(line));
@@ -116,10 +104,9 @@ export class DialectWriter {
   link(target: string, writeLabel?: () => void): void {
     const out = this.#out;
     const shown = target.trim();
-    const url = shown.replace(/[\s\p{Cc}]/gu, encodeURIComponent);
+    const url = encodeSpaces(shown);
     const write = writeLabel ?? ((): void => out.write(shown.replace(/^(?:mailto|tel):/i, '')));
-    if (LINKABLE.test(url) && url.length <= URL_MAX)
-      return out.within({ type: 'link', url }, write);
+    if (isLinkable(url)) return out.within({ type: 'link', url }, write);
     write();
     if (writeLabel !== undefined && url !== '') out.write(` (${url})`);
   }
@@ -288,16 +275,6 @@ export class DialectWriter {
     return this.#names.getUserName(name) === undefined
       ? undefined
       : { length, write: () => this.user(name) };
-  }
-
-  /** Trailing punctuation is not part of the URL, except for a closing parenthesis that matches an opening one in the URL. */
-  #writeBareUrl(text: string): void {
-    let end = /^https?:/i.test(text) ? text.length : 0;
-    while (/[.,;:!?'")\]]/.test(text.charAt(end - 1))) end -= 1;
-    if (text.charAt(end) === ')' && text.lastIndexOf('(', end) > text.lastIndexOf(')', end - 1))
-      end += 1;
-    if (end > 0) this.link(text.slice(0, end));
-    this.#out.write(text.slice(end));
   }
 }
 

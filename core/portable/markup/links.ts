@@ -1,8 +1,6 @@
 /**
- * Finds web and mail addresses in a text. What begins with http:// or https:// ends where its sentence goes on:
- * at a bracket that was opened before it, at the punctuation of scripts that write without spaces, and before
- * the marks that end a sentence. The caller can add the addresses without a scheme, which
- * short-links.ts finds. Any other scheme stays text.
+ * Finds web addresses in text, and decides where each one ends and its sentence continues. The server and all clients
+ * use this rule.
  */
 
 export interface LinkMatch {
@@ -13,53 +11,77 @@ export interface LinkMatch {
 
 export type LinkFinder = (text: string) => LinkMatch[];
 
-/** Matches the host, then everything up to a space or a punctuation mark that cannot appear unescaped in a URL. */
-const LINK =
-  /\bhttps?:\/\/(?:[\p{L}\p{M}\p{N}._~%:@-]|\[[\da-f:.]+\])+(?:[/?#][^\s<>"“”„«»\u3000-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]*)?/giu;
-/** Trailing punctuation that ends the sentence rather than the URL. */
-const TRAILING = /[.,;:!?'’…،؛؟।]/u;
-const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
-/** Top-level domains never mix writing systems, so anything after the Latin letters is part of the surrounding sentence. */
-const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
-/** Hiragana right after an ASCII address is a Japanese particle, unless more of the address follows. */
-const ADDRESS_AND_PARTICLE = /^(\p{ASCII}*[a-z\d])\p{sc=Hiragana}[^./?#=&]*$/iu;
+const SCHEME = /\bhttps?:\/\//gi;
+const HOST = /(?:[\p{L}\p{M}\p{N}._~%:@-]|\[[\da-f:.]+\]){0,512}/iuy;
+/** Top-level domains never mix writing systems, so anything after the Latin letters is part of the sentence. */
+const HOST_AND_WORDS = /^(.*(?:\.[a-z]{2,}|[.:]\d+))[^\0-~][^.]*\.*$/i;
+/** Spaces, quotation marks, direction marks and East Asian punctuation cannot appear unescaped in a URL. */
+const STOP =
+  /[\s<>"`”„»›\p{Pi}\p{Bidi_C}\u200b]|(?=[\u3000-\u301f\uff00-\uff65])[\p{P}\p{S}]|(?<![\0-~])https?:/uy;
+/**
+ * Matches where the sentence continues directly after an ASCII address: at punctuation, an emoji, or a Japanese
+ * particle. Other East Asian text also continues it, except in the title of an article or in a search term.
+ * A file extension or another part of the address after that text shows that the text belongs to the address.
+ */
+const SENTENCE =
+  /(?:(?<=[^\W_])(?:(?![’–·])[\p{P}\p{S}]|\p{sc=Hira}|(?<!(?:\/(?:wiki|w|item)\/|[?&](?:q|wd)=)[^/&]{0,200})[\p{sc=Han}\p{sc=Kana}\p{sc=Hang}])|(?<=\/)を)(?![\p{L}\p{N}_-]*(?:\.\w|[/#=&]|\?\w))/uy;
+/** Trailing punctuation ends the sentence rather than the URL. */
+const TRAILING = /[.,;:!?'’…،؛؟।॥]/;
+/** Delimiters inside a path, as in `/_static_/` or `/__init__.py`, do not close emphasis. */
+const CLOSES = /[*_~]{1,6}(?![./?]?[\w*~=&#%+-])/y;
+const BRACKETS = '([{)]}';
 
+/** Finds the addresses that start with `http://` or `https://`. `findShort` adds those that have no scheme. */
 export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
   const links: LinkMatch[] = [];
-  for (const match of text.matchAll(LINK)) {
-    const address = trimAddress(match[0]);
+  let to = 0;
+  for (const { index: from, 0: scheme } of text.matchAll(SCHEME)) {
+    if (from < to) continue;
+    to = findLinkEnd(text, from + scheme.length);
     // A table escapes the pipes in its cells.
-    const href = toSafeHref(address.replaceAll('\\|', '|'));
-    if (href !== undefined)
-      links.push({ from: match.index, to: match.index + address.length, href });
+    const href = toSafeHref(text.slice(from, to).replaceAll('\\|', '|'));
+    if (href !== undefined) links.push({ from, to, href });
   }
   // Both lists are in text order.
   let next = 0;
-  const short = (findShort?.(text) ?? []).filter(({ from, to }) => {
-    while ((links[next]?.to ?? Infinity) <= from) next++;
-    return to <= (links[next]?.from ?? Infinity);
+  const short = (findShort?.(text) ?? []).filter((link) => {
+    while ((links[next]?.to ?? Infinity) <= link.from) next++;
+    return link.to <= (links[next]?.from ?? Infinity);
   });
   return [...links, ...short].toSorted((a, b) => a.from - b.from);
 }
 
-function trimAddress(found: string): string {
-  const address = (HOST_AND_WORDS.exec(found) ?? ADDRESS_AND_PARTICLE.exec(found))?.[1] ?? found;
-  let end = findUnmatchedBracket(address);
-  while (TRAILING.test(address.charAt(end - 1))) end--;
-  return address.slice(0, end);
-}
-
-/** An unmatched closing bracket belongs to an opening bracket that comes before the URL, so it marks the end of the URL. */
-function findUnmatchedBracket(address: string): number {
-  const open: string[] = [];
-  for (let i = 0; i < address.length; i++) {
-    const character = address.charAt(i);
-    const opening = CLOSING[character];
-    if (opening === undefined) {
-      if ('([{'.includes(character)) open.push(character);
-    } else if (open.pop() !== opening) return i;
+/**
+ * Returns the end of the address whose host starts at `from`. In markup, `closers` lists the open emphasis delimiters,
+ * which end the address unless more of it follows.
+ */
+export function findLinkEnd(text: string, from: number, closers: readonly string[] = []): number {
+  const isAt = (sticky: RegExp, at: number): boolean => {
+    sticky.lastIndex = at;
+    return sticky.test(text);
+  };
+  isAt(HOST, from);
+  const host = text.slice(from, HOST.lastIndex);
+  const hostEnd = from + (HOST_AND_WORDS.exec(host)?.[1] ?? host).length;
+  const limit = host && /[/?#]/.test(text.charAt(hostEnd)) ? text.length : hostEnd;
+  const open: number[] = [];
+  let isAscii = true;
+  let end = from;
+  for (; end < limit; end++) {
+    if (closers.some((closer) => text.startsWith(closer, end)) && isAt(CLOSES, end)) break;
+    if (end < hostEnd) continue;
+    if (isAt(STOP, end)) break;
+    if (isAscii && text.charCodeAt(end) > 127) {
+      if (isAt(SENTENCE, end)) break;
+      isAscii = false;
+    }
+    // An unmatched closing bracket belongs to an opening bracket before the address.
+    const bracket = BRACKETS.indexOf(text.charAt(end));
+    if (bracket > 2 && open.pop() !== bracket - 3) break;
+    if (bracket >= 0 && bracket < 3) open.push(bracket);
   }
-  return address.length;
+  while (end > from && TRAILING.test(text.charAt(end - 1))) end--;
+  return end;
 }
 
 /** Returns undefined if the URL does not point to a web page. */

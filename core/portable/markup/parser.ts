@@ -1,10 +1,11 @@
 /**
- * Parses chat markup: code blocks, headings, quotes, lists and inline delimiters. The composer, incoming webhooks and
+ * Parses typed chat markup: code blocks, headings, quotes, lists and inline delimiters. The composer, incoming webhooks and
  * imports share these rules and supply their own links, mentions and emoji.
  *
  * The parser removes a character only if it is unambiguously formatting. Anything that could be arithmetic, a path, a
  * glob or an identifier is left unchanged. Line prefixes (`# `, `> `, `- `, `1. `) are kept in the text.
  */
+import { findLinkEnd } from './links.ts';
 
 export interface Output {
   write(text: string): void;
@@ -31,8 +32,6 @@ export interface Syntax {
   readonly isMarkdown: boolean;
   /** If true, Markdown also accepts Slack's `~strike~` and `*bold*`. `***both***` stays bold and italic. */
   readonly hasSlackStyles?: boolean;
-  /** If true, a fence that starts a line follows CommonMark, and `**` also works beside full-width punctuation and Arabic prefixes. */
-  readonly isGenerated?: boolean;
   readonly tokenAt: (line: string, at: number) => Token | undefined;
   /** These three default to `out.write`. */
   readonly writePlain?: (text: string) => void;
@@ -70,14 +69,14 @@ const MRKDWN: Readonly<Record<string, string>> = {
 };
 
 /** Known language names. Any other word after an opening fence is treated as the first line of code. */
-const LANGUAGE =
+export const LANGUAGE: RegExp =
   /^(?:bash|bat|c|c#|c\+\+|clojure|cmake|cmd|console|cpp|cs|csharp|css|csv|dart|diff|dockerfile|elixir|erlang|go|golang|graphql|groovy|haskell|hcl|html|http|ini|java|javascript|js|json[c5]?|jsx|julia|kotlin|kt|latex|log|lua|makefile|markdown|md|mermaid|nginx|nix|objc|patch|perl|php|plain|plaintext|powershell|properties|proto|protobuf|ps1|py|python3?|r|rb|rs|ruby|rust|scala|scss|sh|shell|sql|swift|terraform|tex|text|toml|ts|tsx|txt|typescript|vue|xml|ya?ml|zig|zsh)$/i;
 /** A backtick between two Latin letters is treated as an apostrophe. */
 const CODE_SPAN = /(?<!`)(?!(?<=\p{sc=Latn})`\p{sc=Latn})(``?)(?!`)([^\n]*?[^`\n])\1(?!`)/uy;
 const ESCAPED_CODE_SPAN = /(?<![^\s("'*_~])((?:\\`){1,2})([^`\n]+?)\1/y;
-const URL_TEXT =
-  /(?<![a-z\d])(?:[a-z][a-z\d+]{1,20}:\/\/|www\.|(?=[a-z\d][a-z\d.-]{0,62}\.[a-z]{2,10}\/))[\w.:@%~[\]\u00c0-\u052f-]+(?:[/?#][^\s<>`\u3000-\u303f\uff00-\uff20]*)?/iy;
-const URL_END = /([*_~]{1,6})[.,;:!?)"']{0,4}$/;
+/** Matches up to the host of an address that has any scheme, or none. */
+const URL_START =
+  /(?<![a-z\d])(?:[a-z][a-z\d+]{1,20}:\/\/|(?=www\.|[a-z\d][a-z\d.-]{0,62}\.[a-z]{2,10}\/))/iy;
 /** Programming language identifiers that look like bold markup. */
 const DUNDER =
   /__(?:all|call|class|dev|dict|dir|doc|enter|eq|exit|file|func|future|hash|init|iter|len|line|main|mocks|name|new|next|proto|pycache|repr|slots|str|tests|version|[gs]et(?:attr|item))__/iy;
@@ -124,19 +123,6 @@ export function writeInline(line: string, syntax: Syntax): void {
   new InlineParser(line, syntax).write();
 }
 
-/** Returns the Markdown delimiters that more text on this line could close, outermost first. */
-export function findOpenDelimiters(line: string): DelimiterRun[] {
-  const out: Output = { write: () => undefined, within: () => undefined };
-  const parser = new InlineParser(line, {
-    out,
-    isMarkdown: true,
-    isGenerated: true,
-    tokenAt: () => undefined,
-  });
-  parser.write();
-  return parser.openRuns;
-}
-
 /** Removes the group mentions that are not the author's own words: those in a quote, a link label, code or deleted text. */
 export function withoutQuotedGroupMentions<
   T extends { readonly type: string; readonly offset?: number; readonly length?: number },
@@ -168,7 +154,7 @@ interface CodeBlock {
 function codeBlockAt(
   source: string,
   run: RegExpExecArray,
-  { isMarkdown, isGenerated }: Syntax,
+  { isMarkdown }: Syntax,
   scans: { left: number },
 ): CodeBlock | undefined {
   const fence = run[0].trim();
@@ -178,8 +164,6 @@ function codeBlockAt(
     source.slice(Math.max(0, run.index - 20), run.index),
   )?.[1];
   const inside = run.index + run[0].length;
-  const info = isGenerated && indent !== undefined && matchAt(/[^\n`]*\n/y, source, inside);
-  if (info) return commonMarkBlockAt(source, info, indent + run[0], scans);
   const [head = '', word = ''] = matchAt(/[ \t]*(?:([\w#+]+)[ \t]*)?\n/y, source, inside) ?? [];
   const hasOwnLine = head !== '' && (word === '' || (isMarkdown && LANGUAGE.test(word)));
   if (isTilde && !hasOwnLine) return undefined;
@@ -200,31 +184,6 @@ function codeBlockAt(
     language: hasOwnLine ? word.toLowerCase() : '',
     before: hasOwnLine && indent === undefined ? '\n' : '',
     after: code !== content && matchAt(/[ \t]*\S/y, source, to) !== undefined ? '\n' : '',
-  };
-}
-
-/** `opening` is the fence with its indentation, which the code loses. `info` is the rest of that line. */
-function commonMarkBlockAt(
-  source: string,
-  info: RegExpExecArray,
-  opening: string,
-  scans: { left: number },
-): CodeBlock | undefined {
-  const fence = opening.trim();
-  const start = info.index + info[0].length;
-  const closing = findClosingFence(source.slice(start), fence, true, scans);
-  const end = closing === undefined ? source.length : start + closing.index;
-  const indent = new RegExp(`^[ \\t]{0,${opening.length - fence.length}}`, 'gm');
-  const code = source.slice(start, end).replace(indent, '').trimEnd();
-  if (code === '') return undefined;
-  const [word = ''] = info[0].trim().toLowerCase().split(/\s/, 1);
-  return {
-    from: info.index - opening.length,
-    to: end + (closing?.[0].length ?? 0),
-    code,
-    language: LANGUAGE.test(word) ? word : '',
-    before: '',
-    after: '',
   };
 }
 
@@ -310,10 +269,6 @@ class InlineParser {
     this.#syntax = syntax;
   }
 
-  get openRuns(): DelimiterRun[] {
-    return this.#openers.map(({ run }) => run);
-  }
-
   write(): void {
     const line = this.#line;
     let from = 0;
@@ -360,12 +315,10 @@ class InlineParser {
     const { writeUrl = (url: string): void => this.#writePieces([url]) } = this.#syntax;
     const name = matchAt(DUNDER, this.#line, at)?.[0];
     if (name !== undefined) return { length: name.length, write: () => this.#writePieces([name]) };
-    const found = matchAt(URL_TEXT, this.#line, at)?.[0];
-    if (found === undefined) return undefined;
-    // Delimiters at the end of a URL belong to the URL, unless they close a formatted span.
-    const end = URL_END.exec(found);
-    const closes = this.#openers.some(({ run }) => end?.[1]?.includes(run.delimiters));
-    const url = closes ? found.slice(0, end?.index) : found;
+    const start = matchAt(URL_START, this.#line, at)?.[0];
+    if (start === undefined) return undefined;
+    const closers = this.#openers.map(({ run }) => run.delimiters);
+    const url = this.#line.slice(at, findLinkEnd(this.#line, at + start.length, closers));
     return { length: url.length, write: () => writeUrl(url) };
   }
 
@@ -377,7 +330,7 @@ class InlineParser {
     const run = { delimiters, isTriple, isEscaped, from, to: from + source.length };
     const isInMarkdown = delimiters === '~' ? hasSlackStyles : delimiters in MARKDOWN;
     const isKnown = isMarkdown ? isTriple || isInMarkdown : source in MRKDWN;
-    const { canOpen, canClose } = getFlanking(this.#line, run, this.#syntax);
+    const { canOpen, canClose } = getFlanking(this.#line, run);
     if (isKnown && canClose) while (run.delimiters !== '' && this.#close(run));
     const isUnused = run.delimiters === delimiters;
     this.#pieces.push(isUnused ? source : run.delimiters);
@@ -412,19 +365,12 @@ class InlineParser {
   }
 }
 
-function getFlanking(
-  line: string,
-  run: DelimiterRun,
-  { isGenerated }: Syntax,
-): { canOpen: boolean; canClose: boolean } {
+function getFlanking(line: string, run: DelimiterRun): { canOpen: boolean; canClose: boolean } {
   const before = line.slice(Math.max(0, run.from - 4), run.from);
   const after = line.slice(run.to, run.to + 2);
   const [left, right] = [before.slice(-1), after.charAt(0)];
-  const isUnspaced =
-    UNSPACED_SCRIPTS.test(left + right) ||
-    (isGenerated && /[\uff01-\uff60\p{sc=Arab}]/u.test(left + right));
   // Single delimiters require a word boundary in every script, so that 长*宽*高 is treated as multiplication.
-  const needsBoundary = run.delimiters.length === 1 || !isUnspaced;
+  const needsBoundary = run.delimiters.length === 1 || !UNSPACED_SCRIPTS.test(left + right);
   const isEmoticon = left === right && /[-^;']/.test(left);
   const isDrive = run.isEscaped && /\b[a-z]:$/i.test(before);
   return {

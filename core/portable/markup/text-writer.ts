@@ -57,7 +57,10 @@ export class TextWriter {
 
   /** Applies the entity to any text that `write` adds. */
   within(
-    entity: Pick<TextEntity, 'type' | 'userGroupId' | 'person' | 'conversation' | 'url'>,
+    entity: Pick<
+      TextEntity,
+      'type' | 'userGroupId' | 'person' | 'conversation' | 'url' | 'language'
+    >,
     write: () => void,
   ): void {
     const offset = this.#body.length + this.#separator.length;

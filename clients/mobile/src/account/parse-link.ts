@@ -6,6 +6,7 @@ import {
   readInviteParam,
   readUsernameParam,
 } from '@parley/sdk/internal';
+import { findLinks } from '@parley/sdk/markup';
 
 export interface ServerLink {
   /** The server's origin. */
@@ -28,7 +29,7 @@ export function unwrapLink(text: string): string {
 export function parseLink(text: string): ServerLink | undefined {
   const inner = unwrapLink(text);
   // People paste whole messages, and keyboards add a period or a space.
-  const address = (/https?:\/\/\S+/i.exec(inner)?.[0] ?? inner.trim()).replace(/[.,!)>]+$/, '');
+  const address = findLinks(inner)[0]?.href ?? inner.trim().replace(/[.,!)>]+$/, '');
   const full = address.includes('://') ? address : `https://${address}`;
   if (!/^https?:\/\/\S+$/i.test(full) || !URL.canParse(full)) return undefined;
   const { origin, pathname, search, username } = new URL(full);

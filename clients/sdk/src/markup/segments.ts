@@ -2,7 +2,11 @@
 import type { Entity } from '../protocol/contract.ts';
 import { EMOJI_NAME, EMOJI_RUN } from './emoji-syntax.ts';
 import { type EntityIndex, type Span, STYLES } from './entity-index.ts';
-import { findLinks, type LinkFinder, type LinkMatch } from '../../../../core/portable/markup/links.ts';
+import {
+  findLinks,
+  type LinkFinder,
+  type LinkMatch,
+} from '../../../../core/portable/markup/links.ts';
 
 export interface Segment {
   readonly text: string;

@@ -1,6 +1,6 @@
 /** Finds addresses without a scheme, such as www.example.org and mira@example.org. This file loads on demand. */
 import { LinkifyIt } from 'linkify-it';
-import type { LinkMatch } from '../../../../core/portable/markup/links.ts';
+import { findLinkEnd, type LinkMatch } from '../../../../core/portable/markup/links.ts';
 
 const SHORT = new LinkifyIt({ fuzzyLink: true, fuzzyEmail: true, maxLength: 2_048 });
 
@@ -11,9 +11,9 @@ export function findShortLinks(text: string): LinkMatch[] {
       ({ schema, index }) =>
         schema === '' || (schema === 'mailto:' && !text.startsWith(schema, index)),
     )
-    .map(({ index, lastIndex, url }) => ({
-      from: index,
-      to: lastIndex,
-      href: url.replace(/^http:/, 'https:'),
-    }));
+    .map(({ schema, index: from, raw, url }) => {
+      if (schema !== '') return { from, to: from + raw.length, href: url };
+      const address = raw.slice(0, findLinkEnd(raw, 0));
+      return { from, to: from + address.length, href: `https://${address}` };
+    });
 }

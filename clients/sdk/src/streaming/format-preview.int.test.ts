@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { createRandom, type Random } from '../../test/random.ts';
 import { TEST_SEED } from '../../test/test-seed.ts';
 import { toBlocks } from '../markup/blocks.ts';
-import { convertPlainMarkdown } from '../../../../core/portable/markup/dialects.ts';
+import { convertCommonMark } from '../../../../core/portable/markup/commonmark.ts';
 import type { Text } from '../protocol/contract.ts';
 import { formatPreview } from './format-preview.ts';
 
@@ -19,6 +19,8 @@ const WORDS = [
   'x[0]y',
   'a * b',
   'n < 3',
+  'first\\_pass',
+  'R&amp;D',
 ];
 const CODE = ['x', 'a ** b', '*ptr', 'list[0]', '__init__', '# note', 'a | b', 'run("x")'];
 
@@ -49,8 +51,8 @@ function writeAnswer(random: Random): string {
     () => `- ${line()}\n  - ${line()}`,
     () => fenced('```', random.pick(['', 'js', 'unknown'])),
     () => fenced('~~~', 'sh'),
-    () => `${random.pick(['-', '12.'])} ${fenced('```', random.pick(['', 'js']))}`,
-    () => `- Run \`a\`: ${fenced('```', 'js')}`,
+    () => `- ${fenced('```', random.pick(['', 'js'])).replaceAll('\n', '\n  ')}`,
+    () => `> ${fenced('```', 'js').replaceAll('\n', '\n> ')}`,
     () => `| A | B |\n| --- | :-: |\n${repeat(() => `| ${words()} | ${line()} |`, '\n')}`,
   ];
   return `${repeat(() => random.pick(blocks)(), '\n\n')}\n`;
@@ -81,23 +83,26 @@ describe('unfinished Markdown', () => {
     ['- ```bash\n  npm i', '- ```bash\n  npm i\n  ```'],
     ['- ```sh\n  ls\n  ```\n- Run **it', '- ```sh\n  ls\n  ```\n- Run **it**'],
     ['Start with ```\nThen **this', 'Start with ```\nThen **this**'],
+    ['> ```\n> a **b\n> `', '> ```\n> a **b'],
+    ['Title\n--', 'Title'],
+    ['**See https://a.example/_x', '**See https://a.example/_x**'],
     ['Sizes\n| A | B |\n| --', 'Sizes'],
     ['2 * 3 and snake_ca', '2 * 3 and snake_ca'],
   ] as const)
     it(`shows ${JSON.stringify(source)} as ${JSON.stringify(finished)}`, () => {
-      assert.deepEqual(formatPreview(source), convertPlainMarkdown(finished));
+      assert.deepEqual(formatPreview(source), convertCommonMark(finished));
     });
 
   for (const [source, body, types] of [
     ['```env title="a"\nA=1', 'A=1', ['pre']],
     ['~~~\nA=1', 'A=1', ['pre']],
     ['1. Run\n   ```py\n   if a:\n     b\n   ```', '1. Run\nif a:\n  b', ['number', 'pre']],
-    ['1. Run\n\n    See **this**', '1. Run\n\n    See this', ['number', 'bold']],
+    ['1. Run\n\n    See **this**', '1. Run\n\nSee this', ['number', 'bold']],
     ['**注意：**API', '注意：API', ['bold']],
     ['و**نص**', 'ونص', ['bold']],
   ] as const)
     it(`formats a model’s ${JSON.stringify(source)} in the preview and the message`, () => {
-      for (const text of [formatPreview(source), convertPlainMarkdown(source)])
+      for (const text of [formatPreview(source), convertCommonMark(source)])
         assert.deepEqual([text.body, text.entities?.map(({ type }) => type)], [body, types]);
     });
 
@@ -116,7 +121,7 @@ describe('unfinished Markdown', () => {
         assert.ok(layout.startsWith(before), JSON.stringify(prefix));
         before = layout;
       }
-      assert.deepEqual(formatPreview(answer), convertPlainMarkdown(answer), JSON.stringify(answer));
+      assert.deepEqual(formatPreview(answer), convertCommonMark(answer), JSON.stringify(answer));
     }
   });
 
@@ -128,7 +133,8 @@ describe('unfinished Markdown', () => {
       for (let count = 0; count < 30; count++) {
         source += random.pick(parts);
         let at = 0;
-        for (const character of formatPreview(source).body.replace(/\s/g, '')) {
+        // The converter writes its own line markers.
+        for (const character of formatPreview(source).body.replace(/^[-#>\d. ]+|\s/gm, '')) {
           at = source.indexOf(character, at) + 1;
           assert.ok(at > 0, JSON.stringify(source));
         }

@@ -1,6 +1,7 @@
 /** Sends a bot's text as a preview while it is written, and then as a message. */
 import type { Conversation } from '../conversation-interface.ts';
-import { convertPlainMarkdown } from '../../../../core/portable/markup/dialects.ts';
+import { convertCommonMark } from '../../../../core/portable/markup/commonmark.ts';
+import { MARKDOWN_MAX, splitMarkdown } from '../../../../core/portable/markup/split-markdown.ts';
 import type { Accepted, MessageRef } from '../message-interface.ts';
 import { getRetryAfterMs, isPermanentError } from '../protocol/errors.ts';
 import type { MethodResponses } from '../protocol/methods.ts';
@@ -8,17 +9,13 @@ import { isBlank } from '../../../../core/portable/text/text-cleanup.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { KeyedSendOptions, LiveConversation } from '../views/conversation.ts';
 import type { ViewContext } from '../views/view-context.ts';
-import { findOpenFence } from './format-preview.ts';
 
-const UNITS_MAX = 8_000;
 const INTERVAL_MS_MIN = 200;
 /** The server ends a preview after 6 s without an update. */
 const HEARTBEAT_MS = 2_000;
 const HALF_CHARACTER = /[\ud800-\udbff]$/;
 /** The server would reject the whole answer for a control character or a lone surrogate. The next token may complete a final one. */
 const INVALID = /[^\P{Cc}\t\n]|(?![\ud800-\udbff]$)[\ud800-\udfff]/gu;
-/** Limits the line that reopens a code block in the next message, so that each message makes progress. */
-const FENCE_UNITS_MAX = 100;
 
 /** Model APIs also yield chunks without text. */
 type Token = string | null | undefined;
@@ -50,7 +47,7 @@ export async function streamMessage(
     for await (const token of tokens) {
       if (stopped) return;
       let text = (preview.markdown + (token ?? '')).replace(INVALID, '');
-      while (text.length > UNITS_MAX) {
+      while (text.length > MARKDOWN_MAX) {
         [preview.markdown, text] = splitMarkdown(text);
         sends.push(...preview.send());
         preview = startPreview();
@@ -66,23 +63,6 @@ export async function streamMessage(
     throw error;
   }
   return { stopped, messages: await Promise.all(sends.map(({ accepted }) => accepted)) };
-}
-
-/** Splits after a line or word if possible. An open code block continues in the rest. */
-function splitMarkdown(markdown: string): [first: string, rest: string] {
-  const fitting = markdown.slice(0, UNITS_MAX).replace(HALF_CHARACTER, '');
-  const breaks = ['\n', ' '].map((separator) => fitting.lastIndexOf(separator) + 1);
-  const first = fitting.slice(
-    0,
-    breaks.find((end) => end > UNITS_MAX / 2),
-  );
-  const rest = markdown.slice(first.length);
-  const open = findOpenFence(first.split('\n'));
-  if (open === undefined) return [first, rest];
-  return [
-    `${first.trimEnd()}\n${open.fence}`,
-    `${open.opening.slice(0, FENCE_UNITS_MAX)}\n${rest}`,
-  ];
 }
 
 /** Has at most one update in flight. A failed update is not retried, because the next has the whole text. */
@@ -107,7 +87,7 @@ class OutgoingPreview {
 
   /** Sends nothing if the text is blank. */
   send(): MessageRef[] {
-    const text = convertPlainMarkdown(this.markdown.replace(HALF_CHARACTER, ''));
+    const text = convertCommonMark(this.markdown.replace(HALF_CHARACTER, ''));
     if (isBlank(text.body)) {
       this.withdraw();
       return [];
