@@ -1,9 +1,11 @@
 /** Runs in Hermes, and prints what it observed as JSON. */
 import { createFileKey } from '@parley/sdk/portable/media/encrypted-file';
 import './hermes-globals.ts';
+import { findLinkEnd } from '../../../core/portable/markup/links.ts';
 import { hashBytes } from '../../sdk/src/media/bytes.ts';
 import { FileCipher } from '../../sdk/src/media/file-cipher.ts';
 import { TokenAccount } from '../../sdk/src/react-native.ts';
+import { formatPreview } from '../../sdk/src/streaming.ts';
 import {
   ANA,
   BO,
@@ -88,8 +90,18 @@ async function encryptFile(): Promise<object> {
   };
 }
 
+/** The parser and the link rule depend on the engine's regular expressions. */
+async function checkMarkdown(): Promise<void> {
+  const { body, entities = [] } = formatPreview(
+    '| a |\n|-|\n\n> **注意：**[&copy;](https://a.b) *x',
+  );
+  const actual = [body, ...entities.map(({ type }) => type), findLinkEnd('a.b/cを', 0)].join();
+  if (actual !== '| a |\n|-|\n\n> 注意：© x,quote,bold,link,italic,5')
+    throw new Error(`Markdown was converted to ${actual}`);
+}
+
 // The first scenario installs the polyfills before it yields.
-Promise.all([chatAcrossRestart(), encryptFile()]).then(
+Promise.all([chatAcrossRestart(), encryptFile(), checkMarkdown()]).then(
   ([chat, file]) =>
     print(
       JSON.stringify({

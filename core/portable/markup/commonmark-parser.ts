@@ -17,8 +17,7 @@ const LAZY_LINES_MAX = 1_000;
 const CELL_SEPARATOR = /((?<!\\)\|)/;
 const UNDERSCORE = 0x5f;
 const SCHEME_END = /(?<=(?<![a-z\d])(https?)):\/\//iy;
-/** Beside these characters, `**` also works next to punctuation, as in `**注意：**API`. */
-const JOINING = new RegExp(`${UNSPACED_SCRIPTS.source}|[\\uff01-\\uff60\\p{sc=Arab}]`, 'u');
+const FULL_WIDTH_OR_ARABIC = /[\uff01-\uff60\p{sc=Arab}]/u;
 
 let parser: Parser | undefined;
 
@@ -92,8 +91,7 @@ function createParser(): Parser {
     override scanDelims(from: number, canSplitWord: boolean) {
       const run = super.scanDelims(from, canSplitWord);
       const sides = this.src.charAt(from - 1) + this.src.charAt(from + run.length);
-      const isJoined =
-        canSplitWord && run.length > 1 && /^\S\S$/.test(sides) && JOINING.test(sides);
+      const isJoined = canSplitWord && run.length > 1 && /^\S\S$/.test(sides) && joinsWords(sides);
       return isJoined ? { ...run, can_open: true, can_close: true } : run;
     }
   };
@@ -102,6 +100,11 @@ function createParser(): Parser {
   created.normalizeLink = encodeSpaces;
   created.normalizeLinkText = (url) => url;
   return created;
+}
+
+/** Beside these characters, `**` also works next to punctuation, as in `**注意：**API`. */
+function joinsWords(characters: string): boolean {
+  return UNSPACED_SCRIPTS.test(characters) || FULL_WIDTH_OR_ARABIC.test(characters);
 }
 
 function countLazyLine({ env }: StateBlock): number {
