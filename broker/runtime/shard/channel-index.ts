@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { encodeId, getSlot, parseId } from '../../../core/ids.ts';
-import { foldText, respellName } from '../../../core/portable/search/name-search.ts';
+import { foldText, respellWords } from '../../../core/portable/search/name-search.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type {
   ChannelMatch,
@@ -68,7 +68,7 @@ export class ChannelIndex {
       .filter((listing) => listing !== undefined)
       .sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1));
     const query = foldName(request.query);
-    const spellings = respellName(query).map((spelling) => spelling.split(' '));
+    const spellings = respellWords(query);
     const wantedKey = toChannelNameKey(request.query);
     const found = this.#sorted.filter(
       ({ slot, flags, name, nameKey, topic }) =>

@@ -46,6 +46,11 @@ const UNSPACED =
   /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}]/u;
 const WORD = new RegExp(`(?:(?!${UNSPACED.source})[\\p{L}\\p{M}\\p{N}_])+`, 'gu');
 
+/** The keywords of a long list get fewer spellings each, because every spelling is one more search of every message. */
+const SEARCHES_MAX = 200;
+
+/** The Activity list matches one user's keywords against many messages, so each list is prepared once. */
+const preparedKeywords = new WeakMap<readonly string[], readonly string[]>();
 /** The push worker matches one message against many users in a row, so the last text is prepared only once. */
 let lastText: { readonly body: string; readonly variants: readonly TextVariant[] } | undefined;
 
@@ -101,7 +106,7 @@ export function findMention(
   if (isThreadOnly) return mentionsByName(text, userId) ? 'mention' : undefined;
   if (countsAsMention(text, userId)) return 'mention';
   const { body = '' } = text;
-  if (keywords.some((keyword) => containsKeyword(body, keyword))) return 'keyword';
+  if (keywords.length > 0 && containsKeyword(body, keywords)) return 'keyword';
   return hasMention(text, 'mention_here') ? 'here' : undefined;
 }
 
@@ -114,13 +119,20 @@ function listVariants(text: string): readonly string[] {
     .map((each) => each.replaceAll(/\s+/g, ' ').trim());
 }
 
-function containsKeyword(body: string, keyword: string): boolean {
+function containsKeyword(body: string, keywords: readonly string[]): boolean {
   if (lastText?.body !== body)
     lastText = { body, variants: listVariants(body).map((text) => ({ text })) };
   const { variants } = lastText;
-  return listVariants(keyword)
-    .flatMap((word) => listRespellings(word))
-    .some((word) => variants.some((each) => containsWord(each, word)));
+  const words = preparedKeywords.get(keywords) ?? prepareKeywords(keywords);
+  return words.some((word) => variants.some((each) => containsWord(each, word)));
+}
+
+function prepareKeywords(keywords: readonly string[]): readonly string[] {
+  const variants = keywords.flatMap(listVariants);
+  const max = SEARCHES_MAX / variants.length;
+  const words = variants.flatMap((variant) => listRespellings(variant, { max }));
+  preparedKeywords.set(keywords, words);
+  return words;
 }
 
 function containsWord(variant: TextVariant, word: string): boolean {

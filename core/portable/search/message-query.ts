@@ -23,6 +23,7 @@ import {
   type SearchableMessage,
   type Snippet,
 } from './search-normalization.ts';
+import { normalizeUnicode } from '../text/normalize-unicode.ts';
 import { listRespellings } from './respellings.ts';
 import { listVerbForms } from './verb-forms.ts';
 
@@ -51,6 +52,13 @@ export interface SearchableText {
 const TERMS_MAX = 12;
 /** Keeps a query below the 1,024 clauses that OpenSearch allows. Only contrived words have more forms. */
 const FORMS_MAX = 32;
+/**
+ * Limitation: the rest of a query is ignored once it has this length with its ligatures expanded. A query within the
+ * server's limit gets there only with ligatures such as U+FDFA, which stands for four words.
+ */
+const EXPANDED_UNITS_MAX = 800;
+/** Each piece of each spelling adds to the time that compiling the patterns takes, so a long query gets fewer spellings. */
+const RESPELLED_PIECES_MAX = 200;
 /** The maximum number of matches per form. More would not fit in a snippet. */
 const MATCHES_MAX = 80;
 /**
@@ -94,12 +102,15 @@ const INFLECTIONS: readonly (readonly [RegExp, string])[] = [
 const UMLAUT_PLURAL = /^(.*[äöü].+?)e[nr]?$/i;
 
 /** An empty result means that the query does not contain any searchable terms. */
-export function parseQuery(query: string): readonly Term[] {
+export function parseQuery(typed: string): readonly Term[] {
+  const query = truncateExpanded(typed);
+  const pieces = splitPieces(getSpellings(query)[0]?.replaceAll(JOINER, ' ') ?? '');
+  const max = RESPELLED_PIECES_MAX / pieces.length;
   // After the split, the quoted phrases are at the odd indexes.
   const terms = query.split(PHRASE).flatMap((part, i) => {
     if (i % 2 === 1)
-      return [listQuerySpellings(part).flatMap((phrase) => buildForm(phrase, 'phrase'))];
-    return part.split(/[^\S\ufeff]+|[、。，]/).map(buildWordForms);
+      return [listQuerySpellings(part, max).flatMap((phrase) => buildForm(phrase, 'phrase'))];
+    return part.split(/[^\S\ufeff]+|[、。，]/).map((word) => buildWordForms(word, max));
   });
   return terms
     .filter((forms) => forms.length > 0)
@@ -107,14 +118,25 @@ export function parseQuery(query: string): readonly Term[] {
     .map((forms) => forms.slice(0, FORMS_MAX));
 }
 
-function listQuerySpellings(text: string): readonly string[] {
-  return getSpellings(text).flatMap((spelling) => listRespellings(spelling));
+function truncateExpanded(query: string): string {
+  let units = 0;
+  for (const { 0: character, index } of query.matchAll(/./gsu)) {
+    units += normalizeUnicode(character, 'NFKC').length;
+    if (units > EXPANDED_UNITS_MAX) return query.slice(0, index);
+  }
+  return query;
 }
 
-function buildWordForms(typed: string): Term {
+function listQuerySpellings(text: string, max: number): readonly string[] {
+  return getSpellings(text).flatMap((spelling) => listRespellings(spelling, { max }));
+}
+
+function buildWordForms(typed: string, spellingsMax: number): Term {
   // Strip wildcards, which users add out of habit, and a trailing hyphen, which appears partway through typing `wi-fi`.
   const word = typed.replace(/^\*(?=[\p{L}\p{N}])|(?<=[\p{L}\p{N}])[*-]$/gu, '');
-  const spellings = listQuerySpellings(word).map((spelling) => splitPieces(spelling).join(' '));
+  const spellings = listQuerySpellings(word, spellingsMax).map((spelling) =>
+    splitPieces(spelling).join(' '),
+  );
   const spaced = spellings.map((spelling) => spelling.replaceAll(JOINER, ' '));
   const words = spellings
     .map((spelling) => spelling.replaceAll(JOINER, ''))

@@ -81,16 +81,19 @@ export function splitNameLoosely(name: string): readonly string[] {
 
 /** Returns the words to compare with the parts from `splitNameLoosely`, for each spelling of the query. */
 export function splitQueryLoosely(query: string): readonly (readonly string[])[] {
-  if (lastQuery?.query !== query) {
-    const spellings = respellName(loosen(listWords(query).join(' ')));
-    lastQuery = { query, words: spellings.map((each) => each.match(PARTS) ?? []) };
-  }
+  if (lastQuery?.query !== query)
+    lastQuery = { query, words: respellWords(loosen(listWords(query).join(' '))) };
   return lastQuery.words;
 }
 
 /** Returns a folded name, followed by its other spellings. */
 export function respellName(folded: string): readonly string[] {
-  return listRespellings(folded, ARTICLE);
+  return listRespellings(folded, { moreRules: ARTICLE });
+}
+
+/** Returns the distinct words of each spelling of a folded name. */
+export function respellWords(folded: string): readonly (readonly string[])[] {
+  return respellName(folded).map((spelling) => [...new Set(spelling.match(/[^ ]+/g))]);
 }
 
 export function expandDigraphs(written: string): string {

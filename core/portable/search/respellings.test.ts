@@ -1,8 +1,18 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import fc from 'fast-check';
-import { describe, it } from 'mocha';
+import { afterEach, describe, it } from 'mocha';
+import { KEYWORDS_MAX } from '../limits.ts';
+import { findMention } from '../messages/notification-rules.ts';
 import { parseQuery } from './message-query.ts';
-import { broadenQuery, matchesName, splitName, splitQuery } from './name-search.ts';
+import {
+  broadenQuery,
+  matchesName,
+  splitName,
+  splitQuery,
+  splitQueryLoosely,
+} from './name-search.ts';
+import { JOINER } from './search-normalization.ts';
 
 const NAMES = [
   ['عبد الله', 'عبدالله'],
@@ -70,5 +80,57 @@ describe('Arabic and Hindi spellings', () => {
     const word = 'الüसंबंध-हूंगए'.repeat(20);
     assert.ok(broadenQuery(word).length <= 19);
     assert.ok(parseQuery(word).flat().length <= 32);
+  });
+});
+
+describe('the cost of spellings', () => {
+  afterEach(() => mock.restoreAll());
+  const createKeywords = (word: string): string[] =>
+    Array.from({ length: KEYWORDS_MAX }, (_, i) => `${word} ${i}`);
+
+  it('stays within 200 searches of a message for the longest list of keywords', () => {
+    const includes = mock.method(String.prototype, 'includes');
+    const body = 'a message';
+    assert.equal(findMention({ body }, 'me', createKeywords('नए-नए नए नए नए ü')), undefined);
+    const searches = includes.mock.calls.filter(
+      (call) => String(call.this) === body && call.arguments[0] !== JOINER,
+    ).length;
+    assert.ok(searches > 0 && searches <= 200, `${searches} searches`);
+  });
+
+  it('leaves each keyword of the longest list its closest spellings', () => {
+    assert.equal(findMention({ body: 'हिंदी 49' }, 'me', createKeywords('हिन्दी')), 'keyword');
+  });
+
+  it('is paid once for a list of keywords, however many messages are matched', () => {
+    const keywords = createKeywords('संबंध');
+    findMention({ body: 'first' }, 'me', keywords);
+    const replace = mock.method(String.prototype, 'replace');
+    findMention({ body: 'second' }, 'me', keywords);
+    assert.equal(replace.mock.calls.filter((call) => String(call.this).includes('ध')).length, 0);
+  });
+
+  it('does not multiply a query that folding makes long', () => {
+    assert.equal(parseQuery(`"${'ﷺ'.repeat(30)}"`).flat().length, 1);
+  });
+
+  for (const [title, query] of [
+    ['ligatures', `${'ﷺ'.repeat(398)}-ü`],
+    ['emoji in words that have many spellings', `नएनएनएनएü${'🙂'.repeat(23)} `.repeat(12)],
+  ] as const)
+    it(`stays within 800 pieces for the longest query of ${title}`, () => {
+      const { length } = parseQuery(query)
+        .flat()
+        .flatMap(({ pieces }) => pieces);
+      assert.ok(length > 0 && length <= 800, `${length} pieces`);
+    });
+
+  it('leaves each word of a twelve-word query all its spellings', () => {
+    assert.deepEqual(parseQuery('सम्बन्ध '.repeat(12))[11], parseQuery('सम्बन्ध')[0]);
+  });
+
+  it('does not grow with the repeated words of a name', () => {
+    for (const words of splitQueryLoosely(`${'a '.repeat(40)}محمد احمد علي حسن`))
+      assert.equal(words.length, 5);
   });
 });

@@ -31,17 +31,29 @@ const RESPELLINGS: readonly Respelling[] = [
 ];
 /** Limitation: with more spellings than this, those that differ most from the text are omitted. */
 const SPELLINGS_MAX = 16;
+/** Limits the total length of the spellings, because folding can turn one ligature into 18 characters. */
+const TOTAL_UNITS_MAX = 800;
+
+interface RespellOptions {
+  readonly moreRules?: readonly Respelling[];
+  /** Lowers the limit on the number of spellings. */
+  readonly max?: number;
+}
 
 /** Returns the text, followed by its other spellings in the order of their number of changes. */
-export function listRespellings(text: string, moreRules: readonly Respelling[] = []): string[] {
+export function listRespellings(
+  text: string,
+  { moreRules = [], max = SPELLINGS_MAX }: RespellOptions = {},
+): string[] {
   if (!/[\u0600-\u097f]/.test(text)) return [text];
+  const limit = Math.floor(Math.min(max, SPELLINGS_MAX, TOTAL_UNITS_MAX / text.length));
   const found = new Set([text]);
   // The loop also visits the spellings that it adds.
   for (const spelling of found)
     for (const [pattern, replacement] of [...RESPELLINGS, ...moreRules]) {
       // A writer usually follows one convention throughout, so changing every place counts as one change.
       for (let only = -1, places = 0; only < places; only++) {
-        if (found.size >= SPELLINGS_MAX) return [...found];
+        if (found.size >= limit) return [...found];
         places = 0;
         found.add(
           spelling.replace(pattern, (written, kept: unknown) =>
