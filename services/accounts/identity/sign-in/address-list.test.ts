@@ -122,6 +122,7 @@ describe('a pasted address list', () => {
     for (const text of [
       '| Name | Email |\n| --- | --- |\n| Ana | ana@example.org |',
       'Nombre,Correo,Manager email\nAna,ana@example.org,boss@example.org',
+      'Wants email,Contact\nyes,ana@example.org',
       'Usuario,Contacto\nana.ruiz,ana@example.org',
       'ａｎａ＠ｅｘａｍｐｌｅ．ｏｒｇ',
     ])
@@ -132,6 +133,8 @@ describe('a pasted address list', () => {
     for (const [text, error] of [
       ['Contacto;Jefe\nana@example.org;boss@example.org', /several columns .*"Contacto", "Jefe"/],
       ['Ana,ana@example.org,boss@example.org', /"Ana"/],
+      ['Name,Work email,Manager\nAna,ana.example.org,boss@example.org', /"Work email" has no/],
+      ['Name,Work email,Manager\nAna,,boss@example.org', /"Work email" has no/],
       ['Bob,bob.example.org\nAna,ana@example.org', /"Bob"/],
       ['Адрес\nBob\nana@example.org', /"Bob"/],
       ['Bob,\nAna,ana@example.org', /"Bob"/],

@@ -107,10 +107,25 @@ function readOnlyColumn(text: string): string | undefined {
   }
   if (MISTYPED_ADDRESS.test(heading?.[column] ?? '')) return undefined;
   const rows = [...head.slice(headingAt + 1), ...body];
+  checkMailColumns(heading ?? [], rows);
   // In a list that is no regular table, another cell can be a mistyped address.
   const widths = new Set([heading ?? rows[1] ?? [], ...rows].map((row) => row.length));
   const isMistyped = (cell: string): boolean => !hasAddress(cell) && MISTYPED_ADDRESS.test(cell);
   return widths.size > 1 && rows.flat().some(isMistyped) ? undefined : readColumn(rows, column);
+}
+
+/** If a column such as `Work email` is empty or mistyped, the addresses in another column are probably other people's. */
+function checkMailColumns(heading: Row, rows: readonly Row[]): void {
+  const isMissing = (cell = ''): boolean =>
+    cell === '' || (!hasAddress(cell) && MISTYPED_ADDRESS.test(cell));
+  const name = heading.find(
+    (cell, at) => MAIL_HEADER.test(cell) && rows.every((row) => isMissing(row[at])),
+  );
+  if (name !== undefined)
+    throw fieldError(
+      'emails',
+      `the column "${name}" has no valid address: correct it, or paste only the addresses to invite`,
+    );
 }
 
 /** A row without an address in that column stays whole, so that it is either read or named as malformed. */
