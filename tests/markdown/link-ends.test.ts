@@ -19,16 +19,27 @@ const SENTENCES = {
   Arabic: ['راجع @، ثم', 'هل رأيت @؟', '@؛ثم', '\u2066@\u2069', '@\u200f.'],
   Hindi: ['देखें @। धन्यवाद', '@॥', '@।धन्यवाद'],
   Japanese: ['詳細は @を参照', '@に置きました。', '「@」です', '@と@です.', '(@)と(@)'],
-  Chinese: ['请访问@了解更多。', '@，还有', '《@》', '（@）', '@、@'],
-  Korean: ['(@)를 보세요', '@에서 확인하세요', '@입니다.', '@참고'],
+  Chinese: ['请访问@了解更多。', '@，还有', '《@》', '（@）', '@、@', '@,然后', '@・@'],
+  Korean: ['(@)를 보세요', '@에서 확인하세요', '@입니다.', '@참고', '@(공식)을'],
 };
-const ADDRESSES = ['https://example.com/docs', 'https://example.com', 'http://localhost:8080'];
+const ADDRESSES = [
+  'https://example.com/docs',
+  'https://example.com',
+  'http://localhost:8080',
+  'http://localhost',
+];
 const WHOLE = [
   'https://example.com/wiki/ひらがな',
   'https://example.com/wiki/となりのトトロ2の話',
   'https://example.com/v2のメモ.pdf',
   'https://example.com/wiki/C语言',
   'https://example.com/s?q=react教程',
+  'https://example.com/s?keyword=iPhone手机',
+  'https://example.com/s?query=2024년',
+  'https://example.com/wiki/J・K・ローリング',
+  'https://example.com/wiki/€',
+  'https://example.com/report(终).pdf',
+  'https://example.com/tags/에너지',
   'https://example.com/wiki/2024년',
   'https://example.com/wiki/باريس،_تكساس',
   'https://example.com/wiki/भारत',
@@ -61,6 +72,21 @@ describe('a link', () => {
             Array.from(sentence.matchAll(/@/g), () => address),
           );
     });
+
+  it('ends before a particle or punctuation that follows a slash', () => {
+    const address = 'https://example.com/docs/';
+    for (const rest of [
+      '에서 확인',
+      '를 보세요',
+      '입니다.',
+      'です',
+      'にあります',
+      '—or',
+      '،ثم',
+      '👍',
+    ])
+      checkEverywhere(address + rest, [address]);
+  });
 
   it('includes the words and delimiters of its own path', () => {
     for (const address of WHOLE) checkEverywhere(`(${address}).`, [address]);

@@ -14,19 +14,20 @@ export type LinkFinder = (text: string) => LinkMatch[];
 const SCHEME = /\bhttps?:\/\//gi;
 const HOST = /(?:[\p{L}\p{M}\p{N}._~%:@-]|\[[\da-f:.]+\]){0,512}/iuy;
 /** Top-level domains never mix writing systems, so anything after the Latin letters is part of the sentence. */
-const HOST_AND_WORDS = /^(.*(?:\.[a-z]{2,}|[.:]\d+))[^\0-~][^.]*\.*$/i;
+const HOST_AND_WORDS = /^(.*(?:\.[a-z]{2,}|[.:]\d+)|localhost)[^\0-~][^.]*\.*$/i;
 /** Spaces, quotation marks, direction marks and East Asian punctuation cannot appear unescaped in a URL. */
 const STOP =
   /[\s<>"`”„»›\p{Pi}\p{Bidi_C}\u200b]|(?=[\u3000-\u301f\uff00-\uff65])[\p{P}\p{S}]|(?<![\0-~])https?:/uy;
 /**
  * Matches where the sentence continues directly after an ASCII address: at punctuation, an emoji, or a Japanese
- * particle. Other East Asian text also continues it, except in the title of an article or in a search term.
+ * particle. Other East Asian text also continues it, except in the title of an article or in a search term. After a
+ * slash, only punctuation and common particles do.
  * A file extension or another part of the address after that text shows that the text belongs to the address.
  */
 const SENTENCE =
-  /(?:(?<=[^\W_])(?:(?![’–·])[\p{P}\p{S}]|\p{sc=Hira}|(?<!(?:\/(?:wiki|w|item)\/|[?&](?:q|wd)=)[^/&]{0,200})[\p{sc=Han}\p{sc=Kana}\p{sc=Hang}])|(?<=\/)を)(?![\p{L}\p{N}_-]*(?:\.\w|[/#=&]|\?\w))/uy;
+  /(?:(?<=[^\W_])(?:(?![’–·・])[\p{P}\p{S}]|\p{sc=Hira})|(?<=\/)を|(?<!(?:\/(?:wiki|w|item)\/|[?&](?:q|query|wd|keyword)=)[^/&]{0,200})(?:(?<=[^\W_][,;!?(]?)[・\p{sc=Han}\p{sc=Kana}\p{sc=Hang}]|(?<=\/)(?:[\p{P}\p{S}]|です|にあ|(?:에서?|[을를]|으?로|입니다)(?!\p{L}))))(?![\p{L}\p{N})_-]*(?:\.\w|[/#=&]|\?\w))/uy;
 /** Trailing punctuation ends the sentence rather than the URL. */
-const TRAILING = /[.,;:!?'’…،؛؟।॥]/;
+const TRAILING = /[.,;:!?('’…،؛؟।॥]/;
 /** Delimiters inside a path, as in `/_static_/` or `/__init__.py`, do not close emphasis. */
 const CLOSES = /[*_~]{1,6}(?![./?]?[\w*~=&#%+-])/y;
 const BRACKETS = '([{)]}';
