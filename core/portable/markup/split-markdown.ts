@@ -19,16 +19,17 @@ interface Line {
   readonly from: number;
   /** The prefix with spaces instead of list markers, as it appears on the following lines. */
   readonly indent: string;
+  readonly isItem: boolean;
   readonly content: string;
 }
 
 /**
- * Splits after a paragraph, line or word if possible. The second part reopens a code block, or repeats a table's header.
+ * Splits after a paragraph, line, word or sentence if possible. The second part reopens a code block, or repeats a table's header.
  */
 export function splitMarkdown(text: string): readonly [head: string, rest: string] {
   const fitting = text.slice(0, HEAD_MAX).replace(/[\uD800-\uDBFF]$/, '');
   const end =
-    ['\n\n', '\n', ' ']
+    ['\n\n', '\n', ' ', '。']
       .map((separator) => fitting.lastIndexOf(separator) + separator.length)
       .find((index) => index > HEAD_MAX / 2) ?? fitting.length;
   const [head, rest] = [text.slice(0, end), text.slice(end)];
@@ -43,7 +44,9 @@ export function splitMarkdown(text: string): readonly [head: string, rest: strin
       opening + (head.endsWith('\n') ? '' : indent) + rest,
     ];
   }
-  const header = table.map(({ indent, content }) => `${indent}${content}\n`).join('');
+  const header = table
+    .map(({ indent, content }) => `${indent}${removePadding(content)}\n`)
+    .join('');
   const [first] = table;
   if (first === undefined || header.length > HEADER_MAX) return [head, rest];
   // A header stays with its first row.
@@ -51,12 +54,21 @@ export function splitMarkdown(text: string): readonly [head: string, rest: strin
   return hasRow ? [head, header + rest] : [text.slice(0, first.from), text.slice(first.from)];
 }
 
+function removePadding(row: string): string {
+  return row.replace(/ {2,}/g, ' ').replace(/-{4,}/g, '---');
+}
+
 function readLines(text: string): Line[] {
   let from = 0;
   return text.split('\n').map((source) => {
     const [prefix = ''] = PREFIX.exec(source) ?? [];
     const indent = prefix.replace(/[^\t>]/g, ' ').slice(0, 40);
-    const line = { from, indent, content: source.slice(prefix.length) };
+    const line = {
+      from,
+      indent,
+      isItem: /[^ \t>]/.test(prefix),
+      content: source.slice(prefix.length),
+    };
     from += source.length + 1;
     return line;
   });
@@ -68,8 +80,7 @@ function findOpenBlock(lines: readonly Line[]): { code: Line | undefined; table:
   let table: Line[] = [];
   let previous: Line | undefined;
   for (const line of lines) {
-    // A code block ends with its quote.
-    if (code !== undefined && countQuotes(line) < countQuotes(code)) code = undefined;
+    if (code !== undefined && leavesContainer(line, code)) code = undefined;
     const isFence = line !== lines.at(-1) && FENCE.test(line.content);
     if (code !== undefined) {
       if (isFence && closesFence(line, code)) code = undefined;
@@ -82,9 +93,16 @@ function findOpenBlock(lines: readonly Line[]): { code: Line | undefined; table:
   return { code, table };
 }
 
+/** A code block ends with its quote, or with the list item that it starts. */
+function leavesContainer(line: Line, opening: Line): boolean {
+  const isOutdented = line.content !== '' && line.indent === '';
+  return countQuotes(line) < countQuotes(opening) || (opening.isItem && isOutdented);
+}
+
 function closesFence(line: Line, opening: Line): boolean {
   const fence = FENCE.exec(line.content)?.[0] ?? '';
   return (
+    !line.isItem &&
     fence === line.content.trimEnd() &&
     fence.startsWith(FENCE.exec(opening.content)?.[0] ?? '') &&
     countQuotes(line) === countQuotes(opening) &&

@@ -19,12 +19,13 @@ class _Line(NamedTuple):
     start: int
     indent: str
     """The prefix with spaces instead of list markers, as it appears on the following lines."""
+    is_item: bool
     content: str
 
 
 def split_markdown(text: str) -> tuple[str, str]:
-    """Splits after a paragraph, line or word if possible. The rest reopens a code block or repeats a table's header."""
-    ends = (text.rfind(separator, 0, _HEAD_MAX) + len(separator) for separator in ("\n\n", "\n", " "))
+    """Splits after a paragraph, line, word or sentence. The rest reopens a code block or repeats a table's header."""
+    ends = (text.rfind(separator, 0, _HEAD_MAX) + len(separator) for separator in ("\n\n", "\n", " ", "。"))
     end = next((index for index in ends if index > _HEAD_MAX / 2), _HEAD_MAX)
     head, rest = text[:end], text[end:]
     lines = _read_lines(head + rest.partition("\n")[0])
@@ -35,7 +36,7 @@ def split_markdown(text: str) -> tuple[str, str]:
             f"{head.rstrip()}\n{code.indent}{_match(_FENCE, code.content)}",
             opening + ("" if head.endswith("\n") else code.indent) + rest,
         )
-    header = "".join(f"{line.indent}{line.content}\n" for line in table)
+    header = "".join(f"{line.indent}{_remove_padding(line.content)}\n" for line in table)
     if not table or len(header) > _HEADER_MAX:
         return head, rest
     # A header stays with its first row.
@@ -43,11 +44,16 @@ def split_markdown(text: str) -> tuple[str, str]:
     return (head, header + rest) if has_row else (text[: table[0].start], text[table[0].start :])
 
 
+def _remove_padding(row: str) -> str:
+    return re.sub(r"-{4,}", "---", re.sub(r" {2,}", " ", row))
+
+
 def _read_lines(text: str) -> list[_Line]:
     lines, start = [], 0
     for source in text.split("\n"):
         prefix = _match(_PREFIX, source)
-        lines.append(_Line(start, re.sub(r"[^\t>]", " ", prefix)[:40], source[len(prefix) :]))
+        indent = re.sub(r"[^\t>]", " ", prefix)[:40]
+        lines.append(_Line(start, indent, bool(prefix.strip(" \t>")), source[len(prefix) :]))
         start += len(source) + 1
     return lines
 
@@ -58,8 +64,7 @@ def _find_open_block(lines: list[_Line]) -> tuple[_Line | None, list[_Line]]:
     table: list[_Line] = []
     previous: _Line | None = None
     for line in lines:
-        # A code block ends with its quote.
-        if code and line.indent.count(">") < code.indent.count(">"):
+        if code and _leaves_container(line, code):
             code = None
         is_fence = line is not lines[-1] and _FENCE.match(line.content)
         if code:
@@ -75,10 +80,17 @@ def _find_open_block(lines: list[_Line]) -> tuple[_Line | None, list[_Line]]:
     return code, table
 
 
+def _leaves_container(line: _Line, opening: _Line) -> bool:
+    """A code block ends with its quote, or with the list item that it starts."""
+    is_outdented = line.content != "" and line.indent == ""
+    return line.indent.count(">") < opening.indent.count(">") or (opening.is_item and is_outdented)
+
+
 def _closes_fence(line: _Line, opening: _Line) -> bool:
     fence = _match(_FENCE, line.content)
     return (
-        fence == line.content.rstrip()
+        not line.is_item
+        and fence == line.content.rstrip()
         and fence.startswith(_match(_FENCE, opening.content))
         and line.indent.count(">") == opening.indent.count(">")
         and len(line.indent) < len(opening.indent) + 4
