@@ -3,6 +3,7 @@
  * rules keep the work linear in the length of the source, and never drop text (docs/decisions/0187).
  */
 import MarkdownIt, { type StateBlock, type StateInline, type Token } from 'markdown-it';
+import { findLiteral, readDisplayFormula, readLiteral } from './commonmark-literals.ts';
 import { findLinkEnd, toSafeHref } from './links.ts';
 import { encodeSpaces, isLinkable } from './link-target.ts';
 import { matchAt, UNSPACED_SCRIPTS } from './parser.ts';
@@ -15,6 +16,10 @@ const LEVELS_MAX = 16;
 /** Each quote scans all following lines that lack a `>`, in case they continue it. Beyond this many, such a line ends it. */
 const LAZY_LINES_MAX = 1_000;
 const CELL_SEPARATOR = /((?<!\\)\|)/;
+/** After a space, the tag is more likely the subject of the text. */
+const BREAK_TAG = /(?<=\S)<br ?\/?>/iy;
+const SHALLOW_ITEM = /^ {2}(?:[-*+]|\d{1,9}[.)]) /m;
+const NUMBER_MARKER = /^\d{1,9}[.)] /m;
 const UNDERSCORE = 0x5f;
 const SCHEME_END = /(?<=(?<![a-z\d])(https?)):\/\//iy;
 const FULL_WIDTH_OR_ARABIC = /[\uff01-\uff60\p{sc=Arab}]/u;
@@ -24,7 +29,24 @@ let parser: Parser | undefined;
 /** A table is a `table` token followed by `inline` tokens for its cells, `cell_gap` tokens and `table_end`. */
 export function parseCommonMark(source: string): Token[] {
   parser ??= createParser();
-  return parser.parse(source, { lazyLines: 0 });
+  return parser.parse(indentSublists(source, parser), { lazyLines: 0 });
+}
+
+/** Models often indent a list by two spaces under a numbered item, where CommonMark requires the width of the marker. */
+function indentSublists(source: string, markdown: Parser): string {
+  if (!SHALLOW_ITEM.test(source) || !NUMBER_MARKER.test(source)) return source;
+  const tokens: Token[] = [];
+  markdown.block.parse(source, markdown, { lazyLines: 0 }, tokens);
+  const items = tokens.filter(({ type, level }) => type === 'list_item_open' && level === 1);
+  const itemLines = new Set(items.map(({ map }) => map?.[0]));
+  let [width, shift] = [0, 0];
+  const lines = source.split('\n').map((line, i) => {
+    if (/^ ?\S/.test(line))
+      [width, shift] = [itemLines.has(i) ? (NUMBER_MARKER.exec(line)?.[0].length ?? 0) : 0, 0];
+    else if (width > 0 && itemLines.has(i) && SHALLOW_ITEM.test(line)) shift = width - 2;
+    return line === '' ? line : ' '.repeat(shift) + line;
+  });
+  return lines.join('\n');
 }
 
 /** Returns the emphasis delimiters that more text on this line could close, outermost first. */
@@ -32,12 +54,14 @@ export function findOpenDelimiters(line: string): OpenDelimiters[] {
   parser ??= createParser();
   const state = new parser.inline.State(line, parser, {}, []);
   const open: OpenDelimiters[] = [];
-  let urlEnd = 0;
-  for (const { index: from, 0: run } of line.matchAll(/\*+|_+|~~+|:\/\//g)) {
-    if (from < urlEnd) continue;
+  let literalEnd = 0;
+  for (const { index: from, 0: run } of line.matchAll(/\*+|_+|~~+|\$|:\/\//g)) {
+    if (from < literalEnd) continue;
+    literalEnd = from + findLiteral(line, from).length;
+    if (from < literalEnd || run === '$') continue;
     if (run === '://') {
       const closers = open.map(({ delimiters }) => delimiters);
-      urlEnd = findLinkEnd(line, from + run.length, closers);
+      literalEnd = findLinkEnd(line, from + run.length, closers);
       continue;
     }
     const { can_open: canOpen, can_close: canClose } = state.scanDelims(from, run[0] !== '_');
@@ -86,7 +110,10 @@ function createParser(): Parser {
       ? state.parentType === 'blockquote' && countLazyLine(state) > LAZY_LINES_MAX
       : state.level >= LEVELS_MAX && readParagraph(state, from, to, false);
   block.ruler.before('table', 'limits', enforceLimits, { alt: ['blockquote'] });
+  block.ruler.before('fence', 'formula', readDisplayFormula, { alt: ['paragraph'] });
   inline.ruler.at('linkify', readBareUrl);
+  inline.ruler.before('escape', 'literal', readLiteral);
+  inline.ruler.at('html_inline', readBreakTag);
   inline.State = class extends inline.State {
     override scanDelims(from: number, canSplitWord: boolean) {
       const run = super.scanDelims(from, canSplitWord);
@@ -152,6 +179,14 @@ function readLine(state: StateBlock, line: number): string {
 
 function countCells(row: string): number {
   return row.replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/).length;
+}
+
+function readBreakTag(state: StateInline, isProbe: boolean): boolean {
+  const [tag] = matchAt(BREAK_TAG, state.src, state.pos) ?? [];
+  if (tag === undefined || isProbe) return false;
+  state.push('break_tag', '', 0).content = tag;
+  state.pos += tag.length;
+  return true;
 }
 
 /** Reads a bare URL as one token, so that its underscores and asterisks are not emphasis. */

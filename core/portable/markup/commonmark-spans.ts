@@ -74,7 +74,9 @@ function writeText(
 ): void {
   if (type === 'softbreak' || type === 'hardbreak') out.write(lineBreak);
   else if (type === 'code_inline') out.within({ type: 'code' }, () => out.write(content));
-  else if (type !== 'text_special') out.write(content);
+  // Models break lines in a cell with `<br>`, but a row is a single line.
+  else if (type === 'break_tag' && isCell) out.write(' ');
+  else if (type !== 'text_special') out.write(content.replaceAll('\n', lineBreak));
   // Clients divide a row at its unescaped pipes.
   else if (isCell && content === '|') out.write('\\|');
   // A message cannot contain most control characters, so `&#13;` stays as written.

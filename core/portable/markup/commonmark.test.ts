@@ -34,6 +34,80 @@ describe('converting CommonMark', () => {
       check([[text, text]]);
   });
 
+  it('keeps LaTeX as written', () => {
+    for (const text of [
+      String.raw`So \(x_1^2\) and \( \{a\} \cup b \)`,
+      String.raw`$$\hat{y}_{i} = \sum_{j} w_{ij}\,x_j$$`,
+      String.raw`$a^*$ and $b^*$, $\mathbf{x}_1 + \mathbf{y}_{2}$`,
+      'Then:\n\\[\na\n=\nb \\\\\n- c\n\\]\nEnd',
+      '$$\nA\n=\nB\n+ C\n$$',
+    ])
+      check([[text, text]]);
+    check([
+      ['> $$\n> a\n> =\n> $$', '> $$\n> a\n> =\n> $$', 'quote > $$\n> a\n> =\n> $$'],
+      ['**$a^*$**', '$a^*$', 'bold $a^*$'],
+    ]);
+  });
+
+  it('does not mistake prices, variables or escaped brackets for LaTeX', () => {
+    check([
+      ['$5^ **a** $6', '$5^ a $6', 'bold a'],
+      ['**$A**/**$B**', '$A/$B', 'bold $A', 'bold $B'],
+      ['$a^ `b$`', '$a^ b$', 'code b$'],
+      [String.raw`\[my_name\] \(C:\\dir \^\)`, String.raw`[my_name] (C:\dir ^)`],
+      ['$$\n- a\n\n$$', '$$\n- a\n\n$$', 'bullet - a'],
+      ['[$a^](https://a.b) b$', '$a^ b$', 'https://a.b $a^'],
+    ]);
+  });
+
+  it('keeps the delimiters in identifiers, numbers and paths', () => {
+    for (const text of [
+      'Edit __init__.py and obj.__dict__',
+      '2*3*4 and 2**3**2',
+      '138****1234和139****5678',
+      'src/**/*.ts and lib/**/*.js',
+      'www.example.com/_a_/_b_/__snapshots__',
+      String.raw`C:\Users\me\.ssh`,
+    ])
+      check([[text, text]]);
+    check([
+      ['**2*3** _a_/_b_', '2*3 a/b', 'bold 2*3', 'italic a', 'italic b'],
+      ['**a/**/**b**', 'a//b', 'bold a/', 'bold b'],
+    ]);
+  });
+
+  it('keeps the numbers of a list, unless it repeats its first number', () => {
+    check([
+      ['2019. a\n2021. b', '2019. a\n2021. b', 'number 2019. a', 'number 2021. b'],
+      ['2. a\n1. b\n1. c', '2. a\n1. b\n1. c', 'number 2. a', 'number 1. b', 'number 1. c'],
+      ['1. a\n1. b\n2. c', '1. a\n2. b\n3. c', 'number 1. a', 'number 2. b', 'number 3. c'],
+    ]);
+  });
+
+  it('nests a list that is indented by two spaces under a number', () => {
+    check([
+      [
+        '1. a\n  1. b\n     - c\n  2. d\n2. e\n  - f',
+        '1. a\n   1. b\n      - c\n   2. d\n2. e\n   - f',
+        'number 1. a',
+        'number 2. e',
+      ],
+      ['```\n1. a\n  - b\n```', '1. a\n  - b', 'pre 1. a\n  - b'],
+    ]);
+  });
+
+  it('replaces a line break tag in a cell with a space', () => {
+    check([
+      [
+        '| A |\n|-|\n| a<br>**b**<br/>c |\n| <br> `a<br>` |',
+        '| A |\n|-|\n| a b c |\n| <br> a<br> |',
+        'bold b',
+        'code a<br>',
+      ],
+      ['a<br>b', 'a<br>b'],
+    ]);
+  });
+
   it('keeps titles, unused definitions and extra cells', () => {
     check([
       [

@@ -18,6 +18,13 @@ interface Container {
   isStarted: boolean;
 }
 
+interface NumberedList {
+  readonly first: number;
+  count: number;
+  /** True if the second item repeats the first number. Other lists keep their numbers, which may be years or ranks. */
+  isCounted: boolean;
+}
+
 /** Consecutive blocks that share one entity, or a block that has none. */
 interface Group {
   readonly owner: Container | undefined;
@@ -62,8 +69,7 @@ class BlockWriter {
   readonly #spans = new SpanWriter();
   readonly #groups: Group[] = [];
   readonly #containers: Container[] = [];
-  /** The next number of each open list. */
-  readonly #numbers: number[] = [];
+  readonly #lists: NumberedList[] = [];
   /** The source line after the last block. */
   #line = 0;
   #lines: readonly string[] | undefined;
@@ -94,15 +100,14 @@ class BlockWriter {
     const open = (container: Pick<Container, 'type' | 'marker'>): void =>
       void this.#containers.push({ ...container, line: map?.[0] ?? 0, isStarted: false });
     if (type === 'blockquote_open') open({ type: 'quote', marker: '> ' });
-    else if (type === 'ordered_list_open') this.#numbers.push(Number(token.attrGet('start') ?? 1));
-    else if (type === 'ordered_list_close') this.#numbers.pop();
+    else if (type === 'ordered_list_open')
+      this.#lists.push({ first: Number(token.attrGet('start') ?? 1), count: 0, isCounted: false });
+    else if (type === 'ordered_list_close') this.#lists.pop();
     else if (type === 'list_item_open' && token.info === '')
       open({ type: 'bullet', marker: `${markup} ` });
-    else if (type === 'list_item_open') {
-      const number = this.#numbers.pop() ?? 1;
-      this.#numbers.push(number + 1);
-      open({ type: 'number', marker: `${number}${markup} ` });
-    } else if (type === 'list_item_close' || type === 'blockquote_close') {
+    else if (type === 'list_item_open')
+      open({ type: 'number', marker: `${this.#numberItem(Number(token.info))}${markup} ` });
+    else if (type === 'list_item_close' || type === 'blockquote_close') {
       if (type === 'list_item_close') this.#startItems(this.#containers.length);
       this.#containers.pop();
     } else if (type === 'paragraph_open')
@@ -113,6 +118,14 @@ class BlockWriter {
     else if (type === 'hr') this.#addText(token, (out) => out.write('---'));
     else if (type === 'fence' || type === 'code_block') this.#addCode(token);
     else if (type === 'table') this.#addTable(token, at);
+  }
+
+  #numberItem(written: number): number {
+    const list = this.#lists.at(-1);
+    if (list === undefined) return written;
+    const index = list.count++;
+    list.isCounted ||= index === 1 && written === list.first;
+    return list.isCounted ? list.first + index : written;
   }
 
   #addHeading(heading: Token, content: Token | undefined): void {

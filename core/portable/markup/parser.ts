@@ -78,7 +78,7 @@ const ESCAPED_CODE_SPAN = /(?<![^\s("'*_~])((?:\\`){1,2})([^`\n]+?)\1/y;
 const URL_START =
   /(?<![a-z\d])(?:[a-z][a-z\d+]{1,20}:\/\/|(?=www\.|[a-z\d][a-z\d.-]{0,62}\.[a-z]{2,10}\/))/iy;
 /** Programming language identifiers that look like bold markup. */
-const DUNDER =
+export const DUNDER: RegExp =
   /__(?:all|call|class|dev|dict|dir|doc|enter|eq|exit|file|func|future|hash|init|iter|len|line|main|mocks|name|new|next|proto|pycache|repr|slots|str|tests|version|[gs]et(?:attr|item))__/iy;
 const DELIMITERS = /(\\?[*_~])\1*/y;
 /** A delimiter that has one of these characters on its outer side is treated as part of a word, path, expression or shrug. */

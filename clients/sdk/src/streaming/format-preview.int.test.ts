@@ -85,6 +85,7 @@ describe('unfinished Markdown', () => {
     ['Start with ```\nThen **this', 'Start with ```\nThen **this**'],
     ['> ```\n> a **b\n> `', '> ```\n> a **b'],
     ['Title\n--', 'Title'],
+    ['**So $a^*$ in a/_b is', '**So $a^*$ in a/_b is**'],
     ['**See https://a.example/_x', '**See https://a.example/_x**'],
     ['Sizes\n| A | B |\n| --', 'Sizes'],
     ['2 * 3 and snake_ca', '2 * 3 and snake_ca'],
