@@ -7,7 +7,7 @@ import {
   type ReasoningHistory,
 } from '../../../core/model-stream/reasoning-filter.ts';
 import { sleep } from './retries.ts';
-import { MARKDOWN_MAX } from './split-markdown.ts';
+import { MARKDOWN_MAX } from '../../../core/portable/markup/split-markdown.ts';
 import { getRetryAfterMs } from './transport.ts';
 
 export interface ChatCompletionOptions {
