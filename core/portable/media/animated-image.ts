@@ -6,18 +6,10 @@ const WEBP_ANIMATION_FLAG = 0x02;
 
 /** Checks the first bytes of a file, not its declared type. Every GIF counts as animated. */
 export function isAnimatedImage(bytes: Uint8Array): boolean {
-  const head = toLatin1(bytes.subarray(0, IMAGE_HEAD_BYTES));
+  const head = new TextDecoder('latin1').decode(bytes.subarray(0, IMAGE_HEAD_BYTES));
   if (head.startsWith('WEBPVP8X', 8)) return ((bytes[20] ?? 0) & WEBP_ANIMATION_FLAG) !== 0;
   if (head.startsWith('PNG', 1)) return /acTL|IDAT/.exec(head)?.[0] === 'acTL';
   return (
     head.startsWith('GIF8') || (head.startsWith('ftyp', 4) && head.slice(8, 40).includes('avis'))
   );
-}
-
-/** React Native's `TextDecoder` supports only UTF-8. */
-function toLatin1(bytes: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 4096)
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 4096)) as string;
-  return text;
 }

@@ -31,6 +31,23 @@ async function stripLocation(file: Buffer, find: typeof findImageLocation): Prom
 }
 
 describe('removing the location from an image', () => {
+  it('works if TextDecoder supports only UTF-8, as in Expo SDK 57', async () => {
+    const exif = Buffer.concat([Buffer.alloc(10_000, 0x87), exifWithGps(true)]);
+    const original = globalThis.TextDecoder;
+    globalThis.TextDecoder = class extends original {
+      constructor(label = 'utf-8') {
+        if (label !== 'utf-8') throw new RangeError(`Unknown encoding: ${label}`);
+        super(label);
+      }
+    };
+    try {
+      const expected = Buffer.from(exif).fill(0, 10_038);
+      assert.deepEqual(await stripLocation(exif, findImageLocation), expected);
+    } finally {
+      globalThis.TextDecoder = original;
+    }
+  });
+
   it('empties the GPS directory in either byte order, and keeps the orientation', async () => {
     for (const exif of [exifWithGps(true), exifWithGps(false)]) {
       const expected = Buffer.from(exif).fill(0, 38);

@@ -29,6 +29,7 @@ const STEPS_MAX = 200_000;
 /** The number of steps charged for reading an Exif field that is not in the read-ahead buffer. */
 const SOURCE_READ_STEPS = 200;
 const PATCHES_MAX = 100_000;
+const DECODE_BYTES = 4096;
 const SPACE = 0x20;
 
 // oxlint-disable-next-line no-control-regex -- the byte order mark and version of TIFF 6.0, which Exif uses
@@ -268,9 +269,17 @@ function withoutOverlaps(patches: readonly Patch[]): Patch[] {
     });
 }
 
-/** Decodes one character per byte. */
+/** Decodes one character per byte. The characters of the bytes 0x80 to 0x9f depend on the platform. */
 function latin1(bytes: Uint8Array): string {
-  return new TextDecoder('latin1').decode(bytes);
+  try {
+    return new TextDecoder('latin1').decode(bytes);
+  } catch {
+    // Expo SDK 57 installs a `TextDecoder` that supports only UTF-8.
+    let text = '';
+    for (let at = 0; at < bytes.length; at += DECODE_BYTES)
+      text += String.fromCharCode(...bytes.subarray(at, at + DECODE_BYTES));
+    return text;
+  }
 }
 
 function crc32(bytes: Uint8Array): number {
