@@ -1,4 +1,5 @@
 /** Keeps the live preview of one message up to date, with one request in flight. */
+import { dropHalfCharacter } from '../../../core/portable/text/streamed-text.ts';
 import type { SendTypingResponse } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ParleyError } from './errors.ts';
@@ -88,9 +89,4 @@ export class Preview {
     const { client, request } = this.#options;
     return callOnce(client, ServerService.method.sendTyping, { ...request, ...fields });
   }
-}
-
-/** A token can end between the two halves of a surrogate pair. */
-export function dropHalfCharacter(text: string): string {
-  return text.replace(/[\uD800-\uDBFF]$/, '');
 }

@@ -3,10 +3,14 @@ import type { Commit } from '../../../proto/gen/parley/client/v1/messages_pb.ts'
 import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ParleyError } from './errors.ts';
 import type { Output } from './messages.ts';
-import { dropHalfCharacter, Preview } from './preview.ts';
+import { Preview } from './preview.ts';
 import { findProgress, type Progress } from './progress.ts';
 import { callWithRetries, type ParleyOptions } from './retries.ts';
 import { MARKDOWN_MAX, splitMarkdown } from '../../../core/portable/markup/split-markdown.ts';
+import {
+  dropHalfCharacter,
+  dropInvalidCharacters,
+} from '../../../core/portable/text/streamed-text.ts';
 
 export interface StreamRequest {
   readonly conversation?: string | undefined;
@@ -29,9 +33,6 @@ export interface StreamResult {
   /** One for each stored message. An empty answer has none, and a long answer has several. */
   readonly commits: readonly Output<Commit>[];
 }
-
-/** The server would reject the whole answer for a control character or a lone surrogate. The next token may complete a final one. */
-const INVALID = /[^\P{Cc}\t\n]|(?![\ud800-\udbff]$)[\ud800-\udfff]/gu;
 
 export class MessageStream {
   readonly #client: ParleyOptions;
@@ -74,7 +75,7 @@ export class MessageStream {
         "each token must be a string; yield the text of the model's chunks",
       );
     for (const progress of this.#progress) progress.record();
-    let markdown = (this.#preview.markdown + (token ?? '')).replaceAll(INVALID, '');
+    let markdown = dropInvalidCharacters(this.#preview.markdown + (token ?? ''));
     if (markdown.length <= MARKDOWN_MAX) return void (this.#preview.markdown = markdown);
     while (markdown.length > MARKDOWN_MAX) {
       const [head, rest] = splitMarkdown(markdown);

@@ -5,6 +5,10 @@ import { MARKDOWN_MAX, splitMarkdown } from '../../../../core/portable/markup/sp
 import type { Accepted, MessageRef } from '../message-interface.ts';
 import { getRetryAfterMs, isPermanentError } from '../protocol/errors.ts';
 import type { MethodResponses } from '../protocol/methods.ts';
+import {
+  dropHalfCharacter,
+  dropInvalidCharacters,
+} from '../../../../core/portable/text/streamed-text.ts';
 import { isBlank } from '../../../../core/portable/text/text-cleanup.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { KeyedSendOptions, LiveConversation } from '../views/conversation.ts';
@@ -13,9 +17,6 @@ import type { ViewContext } from '../views/view-context.ts';
 const INTERVAL_MS_MIN = 200;
 /** The server ends a preview after 6 s without an update. */
 const HEARTBEAT_MS = 2_000;
-const HALF_CHARACTER = /[\ud800-\udbff]$/;
-/** The server would reject the whole answer for a control character or a lone surrogate. The next token may complete a final one. */
-const INVALID = /[^\P{Cc}\t\n]|(?![\ud800-\udbff]$)[\ud800-\udfff]/gu;
 
 /** Model APIs also yield chunks without text. */
 type Token = string | null | undefined;
@@ -46,7 +47,7 @@ export async function streamMessage(
   const read = async (): Promise<void> => {
     for await (const token of tokens) {
       if (stopped) return;
-      let text = (preview.markdown + (token ?? '')).replace(INVALID, '');
+      let text = dropInvalidCharacters(preview.markdown + (token ?? ''));
       while (text.length > MARKDOWN_MAX) {
         [preview.markdown, text] = splitMarkdown(text);
         sends.push(...preview.send());
@@ -87,7 +88,7 @@ class OutgoingPreview {
 
   /** Sends nothing if the text is blank. */
   send(): MessageRef[] {
-    const text = convertCommonMark(this.markdown.replace(HALF_CHARACTER, ''));
+    const text = convertCommonMark(dropHalfCharacter(this.markdown));
     if (isBlank(text.body)) {
       this.withdraw();
       return [];
@@ -119,8 +120,7 @@ class OutgoingPreview {
     if (this.#isEnded) return;
     const { encrypted, onServer } = this.#conversation.info.get();
     // The server must not see the text of an encrypted conversation, and a new conversation may become one.
-    const markdown =
-      isInVault || encrypted || !onServer ? '' : this.markdown.replace(HALF_CHARACTER, '');
+    const markdown = isInVault || encrypted || !onServer ? '' : dropHalfCharacter(this.markdown);
     const atMs = host.monotonicMs();
     let waitMs = INTERVAL_MS_MIN;
     const isDue =
