@@ -6,6 +6,7 @@ import { COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { invariant } from '../../core/invariant.ts';
 import { BODY_KIND, isMessage, ROW_AT, RowView } from '../../core/row.ts';
+import { PINS_MAX } from '../../core/portable/limits.ts';
 import {
   commitResult,
   createRejection,
@@ -27,7 +28,7 @@ import {
   type Overlay,
 } from './overlay.ts';
 import { isSameIdAt } from './packed.ts';
-import { addPin, dropPin, findPinOrigin, PINS_MAX } from './pins.ts';
+import { addPin, dropPin, findPinOrigin } from './pins.ts';
 import { checkPollEdit, checkVote, findPollShape } from './polls.ts';
 import { changeReactions, REACTION_KINDS_MAX, unpadEmoji } from './reactions.ts';
 import { accept, appendSent, type SendContext } from './sent-row.ts';

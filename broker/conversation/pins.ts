@@ -6,8 +6,6 @@ import { EXTENSION_BYTES, PIN_BYTES, type HeaderCursor } from './header.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { readU48, writeU48 } from './packed.ts';
 
-export const PINS_MAX = 50;
-
 interface PinOrigin {
   readonly sequence: number;
   readonly timeMs: number;

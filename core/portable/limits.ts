@@ -10,6 +10,7 @@ export const THUMBNAIL_TYPE: RegExp = /^image\/(jpeg|png|webp)$/;
 export const POLL_QUESTION_MAX = 300;
 export const POLL_OPTION_MAX = 100;
 export const POLL_OPTIONS_MAX = 10;
+export const PINS_MAX = 50;
 export const KEYWORDS_MAX = 50;
 export const KEYWORD_LENGTH_MAX = 50;
 

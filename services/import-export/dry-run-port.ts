@@ -3,7 +3,7 @@
  * not store anything. It reads what earlier imports stored from the real server, if one is running.
  */
 import { parseVote } from '../../core/portable/messages/poll-votes.ts';
-import { PINS_MAX } from '../../broker/conversation/pins.ts';
+import { PINS_MAX } from '../../core/portable/limits.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { hex } from '../../core/bytes.ts';
 import { canonicalEmoji } from '../../core/portable/text/emoji-forms.ts';

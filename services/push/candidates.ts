@@ -3,6 +3,7 @@ import { getApplication } from '../../core/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { decodeId, decodeUuid, encodeUuid } from '../../core/ids.ts';
 import { getSystemUser, SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -11,7 +12,7 @@ import { decide, type Decision } from './decision.ts';
 import { getNotified, type MemberUpdate } from './member-update.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
-import { getRelevance, isThreadOnly, isUnread } from './relevance.ts';
+import { getRelevance, isUnread } from './relevance.ts';
 import type { Wait } from './waits.ts';
 
 /** A delivery to a device that is still registered. */
@@ -99,7 +100,7 @@ export async function decideCandidates(
     const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
     // In an encrypted main timeline, the device does the counting.
     const isCounted =
-      isCountedMention || (message.content?.sealed !== undefined && !isThreadOnly(message));
+      isCountedMention || (message.content?.sealed !== undefined && !isThreadOnly(message.content));
     const isExtra = isAddressed && !isCounted && reader.isUnread && !reader.isBlocked;
     return { ...one, decision, isMention, isOnline, isExtra };
   });

@@ -1,9 +1,10 @@
 /** Maintains each member's list of unread replies, keywords and `@here`. */
 import { DAY } from '../../core/units.ts';
+import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { DecidedCandidate } from './candidates.ts';
 import type { MemberUpdate } from './member-update.ts';
 import type { Recipient } from './push-tables.ts';
-import { getThreadRoot, isThreadOnly } from './relevance.ts';
+import { getThreadRoot } from './relevance.ts';
 import { EXTRAS_MAX, type Extra } from './unread-store.ts';
 
 const ACTIVITY_MS = 14 * DAY;
@@ -35,7 +36,7 @@ export function addExtras(
       sequence,
       timeMs,
       root: getThreadRoot(message),
-      isThreadOnly: isThreadOnly(message),
+      isThreadOnly: isThreadOnly(message.content),
     });
   }
   update.extras = [...extras.values()].sort((a, b) => a.sequence - b.sequence).slice(-EXTRAS_MAX);

@@ -4,10 +4,10 @@ import { encodeId, decodeUuid } from '../../core/ids.ts';
 import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { markDirection } from '../../core/portable/text/text-direction.ts';
+import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
-import { isThreadOnly } from './relevance.ts';
 import { getStrings } from '../../platform/i18n/strings.ts';
 
 export interface MessageContext {
@@ -60,7 +60,7 @@ export function buildPushMessage(
       conversationId,
       sequence: message.sequence,
       ...(isMention ? { mention: 1 } : {}),
-      ...(isThreadOnly(message) ? { thread: 1 } : {}),
+      ...(isThreadOnly(message.content) ? { thread: 1 } : {}),
       // Tell the device that it is allowed to show the names, which it can look up locally.
       ...(isSealed && preview !== 'none' ? { sealed: 1 } : {}),
     },

@@ -8,6 +8,7 @@ import {
   shouldNotify,
   type NotifyLevel,
 } from '../../core/portable/messages/notification-rules.ts';
+import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -30,12 +31,6 @@ interface Relevance {
   readonly notifies: boolean;
 }
 
-/** Whether the message is a reply that does not appear in the conversation's main timeline. */
-export function isThreadOnly({ content }: Plain<Message>): boolean {
-  const body = content?.message ?? content?.sealed;
-  return body !== undefined && body.threadRoot > 0 && !body.threadBroadcast;
-}
-
 export function hasMentionEntity({ content }: Plain<Message>): boolean {
   return content?.message?.text?.entities.some(({ type }) => type.startsWith('mention')) === true;
 }
@@ -48,7 +43,7 @@ export function getRelevance(
 ): Relevance {
   const { kind, groupDm } = notice;
   const thread = getThreadPosition(notice, getThreadRoot(message), member.user);
-  const isInThread = isThreadOnly(message);
+  const isInThread = isThreadOnly(message.content);
   const mention = findMention(
     message.content?.message?.text ?? {},
     encodeId('usr', member.user),
@@ -88,7 +83,11 @@ export function isUnread(
   const markers = { timeline: member.readThrough, thread };
   return (
     isReadable(member, message.sequence) &&
-    !isReadOnScreen(message.sequence, isThreadOnly(message) && isReadable(member, root), markers)
+    !isReadOnScreen(
+      message.sequence,
+      isThreadOnly(message.content) && isReadable(member, root),
+      markers,
+    )
   );
 }
 

@@ -2,6 +2,7 @@
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
+import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { getSenderUuid, type Addressed, type Candidate } from './candidates.ts';
 import { ACK_WAIT_MS } from './decision.ts';
@@ -16,7 +17,7 @@ import {
 } from './notice-fetcher.ts';
 import type { Outbox } from './outbox.ts';
 import type { Ledger } from './push-tables.ts';
-import { isThreadOnly, isUnread } from './relevance.ts';
+import { isUnread } from './relevance.ts';
 import { getMemberKey, type Member, type UnreadStore } from './unread-store.ts';
 import type { Wait, WaitingMember, Waits } from './waits.ts';
 
@@ -58,7 +59,7 @@ export class Round {
       const dueMs = Math.min(timeMs, nowMs) + ACK_WAIT_MS;
       return {
         ...one,
-        wait: { sequence, timeMs, since, dueMs, isThreadOnly: isThreadOnly(one.message) },
+        wait: { sequence, timeMs, since, dueMs, isThreadOnly: isThreadOnly(one.message.content) },
         sender: getSenderUuid(one.message),
       };
     };
@@ -182,7 +183,7 @@ export class Round {
 function isMentioned(message: Candidate['message'], { user }: Candidate['member']): boolean {
   const text = message.content?.message?.text;
   if (text === undefined || text.entities.length === 0) return false;
-  return findMention(text, encodeId('usr', user), [], isThreadOnly(message)) !== undefined;
+  return findMention(text, encodeId('usr', user), [], isThreadOnly(message.content)) !== undefined;
 }
 
 /** Returns the message, or the reason why it can no longer be sent. */

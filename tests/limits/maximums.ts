@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { CONTENT_RULES } from '../../api/validation/content-rules.ts';
 import * as limits from '../../api/validation/limits.ts';
-import { PINS_MAX } from '../../broker/conversation/pins.ts';
+import { PINS_MAX } from '../../core/portable/limits.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { DEFAULT_SETTINGS } from '../../broker/conversation/shard-settings.ts';
 import { THREAD_REPLIES_MAX } from '../../broker/conversation/thread-state.ts';

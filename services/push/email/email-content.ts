@@ -4,8 +4,8 @@ import { summarizeMessage } from '../../../core/portable/messages/message-summar
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
 import { markDirection } from '../../../core/portable/text/text-direction.ts';
+import { isThreadOnly } from '../../../core/portable/messages/thread-only.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
-import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
 import type { EmailSection } from './email-sections.ts';
 import { getStrings } from '../../../platform/i18n/strings.ts';
@@ -39,7 +39,8 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
   const blocks = sections.map(({ conversationId, isEncrypted, messages }, i) => {
     const entries = messages.map(({ sender, message, reminderText = '' }) => {
       const root =
-        isThreadOnly(message) && (message.content?.message ?? message.content?.sealed)?.threadRoot;
+        isThreadOnly(message.content) &&
+        (message.content?.message ?? message.content?.sealed)?.threadRoot;
       const link = `${url}/${formatConversationLink(conversationId, root || 0, message.sequence)}`;
       const text = includesText
         ? toLine(reminderText || buildExcerpt(message, recipient.language), TEXT_MAX)

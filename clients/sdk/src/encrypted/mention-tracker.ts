@@ -2,7 +2,7 @@
  * Counts the mentions in an encrypted conversation and follows their threads, because the server cannot see them. A root
  * that mentions the user is followed only once it has a reply, so that the server learns nothing about other messages.
  */
-import { isThreadOnly } from '../log/thread-summary.ts';
+import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import {
   countsAsMention,

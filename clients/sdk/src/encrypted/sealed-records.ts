@@ -3,6 +3,7 @@
  * with data that the server can only provide for unencrypted conversations. The records are stored in the cache and
  * written together with the data they describe.
  */
+import { PINS_MAX } from '../../../../core/portable/limits.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { addSpan, type Ranges, type Span } from '../log/ranges.ts';
 import type {
@@ -68,7 +69,6 @@ export const MENTIONS_MAX = 256;
 export const REPORTED_SPANS_MAX = 50;
 /** Limitation: beyond this number, the oldest undecrypted ranges and resent messages are forgotten. */
 const UNDECRYPTED_MAX = 1_000;
-const PINS_MAX = 50;
 /** Limitation: edits beyond this limit are left for the account's other devices or the group's admins to delete. */
 const ORPHANED_EDITS_MAX = 10_000;
 /** This count includes unpinned messages, which are tracked so that an older row cannot pin them again. */

@@ -35,7 +35,8 @@ import {
 import { RecentControls } from './recent-controls.ts';
 import { addSpan, cutAbove, cutBelow, type Ranges, type Span, findSpan } from './ranges.ts';
 import { NOTHING_UNREAD, type Unread, withArrival, withRead, withServerCount } from './unread.ts';
-import { isThreadOnly, withSummary } from './thread-summary.ts';
+import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
+import { withSummary } from './thread-summary.ts';
 
 /** The persisted form of a conversation's log. */
 export interface LogRecord {

@@ -2,7 +2,7 @@
  * Pure functions that keep a root message's thread summary current. The summary has its own version, `threadAsOf`,
  * because the `changeSequence` of an encrypted message is local to the device.
  */
-import type { Body, LogRow, Message, UserId } from '../protocol/contract.ts';
+import type { LogRow, Message, UserId } from '../protocol/contract.ts';
 import { mentionsByName } from '../../../../core/portable/messages/mention-entities.ts';
 import type { ThreadFields, ThreadUpdate } from '../protocol/thread-contract.ts';
 
@@ -16,12 +16,6 @@ export function pickThreadFields({ threadRoot, threadBroadcast }: ThreadFields =
 export function getThreadFields(message: Message): ThreadFields {
   const { content } = message;
   return pickThreadFields(content === undefined ? message : (content.message ?? content.sealed));
-}
-
-/** Whether the body is a reply that was not also sent to the conversation. */
-export function isThreadOnly(body: Body | undefined): boolean {
-  const fields = body?.message ?? body?.sealed;
-  return Boolean(fields?.threadRoot) && !fields?.threadBroadcast;
 }
 
 /** Ignores an update that is older than the root's summary. */

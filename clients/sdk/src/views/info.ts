@@ -16,7 +16,7 @@ import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';
 import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
 import type { LocalGroup } from '../local/local-state.ts';
-import { isThreadOnly } from '../log/thread-summary.ts';
+import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
 
 export interface InfoContext {
   readonly me: UserId;

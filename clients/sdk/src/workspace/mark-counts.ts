@@ -6,7 +6,7 @@ import type { Engine } from '../engine.ts';
 import { isHidden } from '../log/hidden-messages.ts';
 import { isCountable } from '../log/message-merge.ts';
 import { findSpan } from '../log/ranges.ts';
-import { isThreadOnly } from '../log/thread-summary.ts';
+import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
 import type { Message } from '../protocol/contract.ts';
 import { countsAsMention } from '../../../../core/portable/messages/mention-entities.ts';
 import type { UnreadMark } from '../views/marked-unread.ts';

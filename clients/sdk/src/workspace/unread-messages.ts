@@ -2,7 +2,7 @@
 import type { Conversation } from '../conversation-interface.ts';
 import { isCountable } from '../log/message-merge.ts';
 import { findSpan } from '../log/ranges.ts';
-import { isThreadOnly } from '../log/thread-summary.ts';
+import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
 import type { Message } from '../protocol/contract.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 
