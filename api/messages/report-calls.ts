@@ -4,6 +4,7 @@
  */
 import { text as textFrom } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
+import { formatAssociatedData } from '../../core/portable/messages/encryption-labels.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type {
@@ -88,8 +89,9 @@ function* readDisclosedContent(
   const shownMessage = isEdit ? (isItsEdit ? edit.message : undefined) : written;
   if (shownMessage === undefined)
     throw badField('shown', 'does not match the content of this message');
-  const mlsEpoch = source.content?.sealed?.mlsEpoch ?? 0;
-  const bound = `parley 1|${place.conversationId}|${mlsEpoch}|${senderUserId}|${clientMessageId}`;
+  const commit = source.content?.sealed?.mlsEpoch ?? 0;
+  const { conversationId } = place;
+  const bound = formatAssociatedData({ conversationId, commit, senderUserId, clientMessageId });
   return { text: getVisibleText(shownMessage), shown: { bound, content, signature } };
 }
 

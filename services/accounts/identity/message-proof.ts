@@ -5,10 +5,9 @@
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import type { DisclosedContent } from '../../../api/routines/routine.ts';
+import { SIGNATURE_LABEL } from '../../../core/portable/messages/encryption-labels.ts';
 import type { SignatureStatus } from './contract.ts';
 import type { AccountKeys } from './key-types.ts';
-
-const SIGNED = 'parley message 1|';
 
 /** `keys` are the sender's current keys. */
 export function verifyProof(
@@ -17,7 +16,7 @@ export function verifyProof(
   timeMs: number,
 ): SignatureStatus {
   if (keys === undefined) return 'unknown';
-  const signed = Buffer.concat([Buffer.from(SIGNED), sha256(bound), sha256(content)]);
+  const signed = Buffer.concat([Buffer.from(SIGNATURE_LABEL), sha256(bound), sha256(content)]);
   const x = Buffer.from(keys.accountKey).toString('base64url');
   const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
   if (verify(undefined, signed, key, signature)) return 'holds';

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { fromBase64 } from '../media/bytes.ts';
 import { Groups } from './group.ts';
-import { type Envelope, MessageCipher } from './message-cipher.ts';
+import type { Envelope } from '../../../../core/portable/messages/encryption-labels.ts';
+import { MessageCipher } from './message-cipher.ts';
 
 const SECRET = new Uint8Array(32).fill(7);
 const ENVELOPE: Envelope = {

@@ -5,21 +5,17 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Signature } from 'ts-mls/crypto/signature.js';
+import {
+  type Envelope,
+  formatAssociatedData,
+  SIGNATURE_LABEL,
+} from '../../../../core/portable/messages/encryption-labels.ts';
 import { type Cipher, createCipher } from '../media/aes-gcm.ts';
 import { concatBytes, toBase64 } from '../media/bytes.ts';
-import type { Body, ConversationId, Sequence, UserId } from '../protocol/contract.ts';
+import type { Body } from '../protocol/contract.ts';
 import { LruCache } from './lru-cache.ts';
 import { type Bytes, toUnshared, randomBytes } from './suite.ts';
 import { assertValid } from './tree-check.ts';
-
-/** The context that a message is bound to. Decryption fails if the message is moved or attributed to a different sender. */
-export interface Envelope {
-  readonly conversationId: ConversationId;
-  /** The commit whose secret is used to encrypt the message. */
-  readonly commit: Sequence;
-  readonly senderUserId: UserId;
-  readonly clientMessageId: string;
-}
 
 const VERSION = 1;
 const NONCE_BYTES = 12;
@@ -27,7 +23,6 @@ const HEAD_BYTES: number = 1 + NONCE_BYTES;
 const SIGNATURE_BYTES = 64;
 const BLOCK_BYTES = 256;
 const PAD = 0x80;
-const SIGNED = 'parley message 1|';
 /** The maximum number of secrets to cache ciphers for. */
 const CIPHERS_MAX = 500;
 
@@ -88,11 +83,11 @@ export class MessageCipher {
 }
 
 function buildAssociatedData(envelope: Envelope): Bytes {
-  const { conversationId, commit, senderUserId, clientMessageId } = envelope;
-  const text = `parley 1|${conversationId}|${commit}|${senderUserId}|${clientMessageId}`;
-  return new TextEncoder().encode(text);
+  return new TextEncoder().encode(formatAssociatedData(envelope));
 }
 
 function buildSignedData(bound: Bytes, text: Bytes): Bytes {
-  return toUnshared(concatBytes([new TextEncoder().encode(SIGNED), sha256(bound), sha256(text)]));
+  return toUnshared(
+    concatBytes([new TextEncoder().encode(SIGNATURE_LABEL), sha256(bound), sha256(text)]),
+  );
 }

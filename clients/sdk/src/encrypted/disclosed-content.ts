@@ -3,6 +3,7 @@
  * sender encrypted and signed it, which proves who wrote it (clients/sdk/src/e2ee/README.md, "Formats"). The decryption
  * secret stays on the device.
  */
+import { formatAssociatedData } from '../../../../core/portable/messages/encryption-labels.ts';
 import { DeviceStore } from '../e2ee/device-store.ts';
 import type { E2eeClient } from '../e2ee/e2ee-interface.ts';
 import { KeyRing, type SerializedRing } from '../e2ee/key-ring.ts';
@@ -40,7 +41,7 @@ export async function getDisclosedContent(
   const secret = ring.getSecret(commit);
   if (secret === undefined) return undefined;
   const { senderUserId = '', clientMessageId = '' } = logRow;
-  const bound = `parley 1|${id}|${commit}|${senderUserId}|${clientMessageId}`;
+  const bound = formatAssociatedData({ conversationId: id, commit, senderUserId, clientMessageId });
   const bytes = fromBase64(sealed.ciphertext);
   const cipher = await createCipher(secret);
   const open = await cipher.open(
