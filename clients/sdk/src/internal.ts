@@ -15,6 +15,7 @@ export * from './internal/encryption/linked-devices.ts';
 export * from './internal/encryption/plaintext-status.ts';
 export * from './internal/encryption/qr-path.ts';
 export * from './internal/encryption/use-linking.ts';
+export * from './internal/encryption/use-pending-rotation.ts';
 export * from './internal/encryption/use-user-without-keys.ts';
 export * from './internal/encryption/users-at-risk.ts';
 export * from './internal/encryption/waiting-devices.ts';

@@ -2,16 +2,15 @@
 import type { Conversation } from '@parley/sdk';
 import {
   findWaitingDevices,
-  isRotationPending,
-  rotateKeys,
+  usePendingRotation,
   usePolling,
   usePreferences,
   useUnlockIfUnused,
   wouldStartPlaintext,
 } from '@parley/sdk/internal';
-import { useClient, useConnection, useInfo, useMe, useStore } from '@parley/sdk/react';
+import { useClient, useConnection, useInfo, useStore } from '@parley/sdk/react';
 import { useIsFocused } from '@react-navigation/native';
-import { type ReactNode, useCallback, useEffect } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { useName } from '../account/avatar.tsx';
 import { useSession } from '../account/session-context.ts';
@@ -33,7 +32,9 @@ export function AccountNotice() {
   const hasChats = useHasEncryptedChats();
   const [isDismissed, dismiss] = useDismissals();
   const device = useLinkRequests().find(({ deviceId }) => !isDismissed(deviceId));
-  usePendingRotation();
+  const preferences = usePreferences();
+  // The rotation also resumes after a reconnection.
+  usePendingRotation(useSession().e2ee, useConnection().phase === 'live' ? preferences : undefined);
   if (phase === 'locked' && hasChats) return <Notice text={strings.unlockWhy} step="unlock" />;
   if (phase !== 'ready') return null;
   const onIgnore = (): void => dismiss(device?.deviceId ?? 'recovery');
@@ -126,19 +127,6 @@ function useLinkRequests() {
       : LINK_CHECK_MS.hidden,
   );
   return poll?.value ?? [];
-}
-
-/** Resumes an interrupted key rotation after a restart or a reconnection. */
-function usePendingRotation(): void {
-  const { e2ee } = useSession();
-  const { userId } = useMe();
-  const preferences = usePreferences();
-  const conditions = [useEncryption().phase === 'ready', useConnection().phase === 'live'];
-  const isReady = conditions.every(Boolean) && preferences !== undefined;
-  useEffect(() => {
-    if (isReady && e2ee && isRotationPending(preferences, userId))
-      rotateKeys(e2ee, preferences, userId).catch(() => undefined);
-  }, [isReady]);
 }
 
 const styles = StyleSheet.create({

@@ -2,8 +2,7 @@
  * The encryption sheets, which can be opened from several parts of the page. If this device is locked and the user has
  * encrypted chats, the unlock sheet opens automatically until the user dismisses it.
  */
-import { isRotationPending, rotateKeys } from '@parley/sdk/internal';
-import { useMe } from '@parley/sdk/react';
+import { usePendingRotation } from '@parley/sdk/internal';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useRoute } from '../navigation/route.ts';
@@ -32,7 +31,7 @@ export function EncryptionSheets({ children }: { children: ReactNode }): ReactNo
   const [open, setOpen] = useState<OpenSheet>(undefined);
   useUnlockSheet(setOpen);
   useDeviceLink(setOpen);
-  usePendingRotation();
+  usePendingRotation(useContext(EncryptionContext), localStorage);
   const close = (): void => setOpen(undefined);
   return (
     <ShowSheetContext value={setOpen}>
@@ -108,16 +107,4 @@ function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => voi
     setOpen((open) => (isUnlock(open) ? undefined : open));
     if (hasChats) notify(strings.unlocked);
   }, [phase, hasChats, setOpen, notify]);
-}
-
-/** Resumes an interrupted key rotation the next time the app starts. */
-function usePendingRotation(): void {
-  const endToEnd = useContext(EncryptionContext);
-  const { phase } = useEncryption();
-  const { userId } = useMe();
-  useEffect(() => {
-    if (endToEnd === undefined || phase !== 'ready' || !isRotationPending(localStorage, userId))
-      return;
-    rotateKeys(endToEnd, localStorage, userId).catch(() => undefined);
-  }, [endToEnd, phase, userId]);
 }

@@ -7,7 +7,7 @@ import type { EndToEnd } from '../../e2ee/e2ee-interface.ts';
 const KEY = 'parley.key-change';
 
 /** The part of `localStorage` that remembers a pending rotation. */
-interface RotationStorage {
+export interface RotationStorage {
   getItem(key: string): string | null;
   setItem(key: string, value: string): void;
   removeItem(key: string): void;
