@@ -6,6 +6,11 @@
 import { hash, randomBytes } from 'node:crypto';
 import { compareBytes } from './bytes.ts';
 import { ParleyError } from './errors.ts';
+import {
+  deriveConversationRaw,
+  DIRECT_ID_LABEL,
+  GROUP_ID_LABEL,
+} from './portable/conversation-id.ts';
 import { decodeId, ID_ALPHABET, ID_BYTES, writeTimeAndVersion } from './portable/id-format.ts';
 
 export { decodeId, ID_BYTES };
@@ -67,7 +72,7 @@ export function writeIdPrefix(out: Buffer, at: number, prefix: IdPrefix): number
 }
 
 /** Writes the 26 ASCII digits of the ID at `raw[from]`, without allocating. Returns the end offset. */
-export function writeIdDigits(out: Buffer, at: number, raw: Uint8Array, from: number): number {
+export function writeIdDigits(out: Uint8Array, at: number, raw: Uint8Array, from: number): number {
   const first = raw[from] ?? 0;
   out[at] = CHARACTER[first >>> 5] ?? 0;
   out[at + 1] = CHARACTER[first & 31] ?? 0;
@@ -81,7 +86,7 @@ export function writeIdDigits(out: Buffer, at: number, raw: Uint8Array, from: nu
   return end;
 }
 
-function writeFourDigits(out: Buffer, at: number, bits: number): void {
+function writeFourDigits(out: Uint8Array, at: number, bits: number): void {
   out[at] = CHARACTER[(bits >>> 15) & 31] ?? 0;
   out[at + 1] = CHARACTER[(bits >>> 10) & 31] ?? 0;
   out[at + 2] = CHARACTER[(bits >>> 5) & 31] ?? 0;
@@ -186,12 +191,17 @@ export function newId(
  */
 export function directConversationRaw(a: Uint8Array, b: Uint8Array): Uint8Array {
   const isOrdered = compareBytes(a, b) <= 0;
-  return deriveId('parley.direct.v1\0', isOrdered ? a : b, isOrdered ? b : a);
+  return deriveConversationRaw(
+    DIRECT_ID_LABEL,
+    isOrdered ? a : b,
+    isOrdered ? b : a,
+    hashTo16Bytes,
+  );
 }
 
 /** Derives a group's conversation ID, so that retrying the create request returns the same group. */
 export function groupConversationRaw(creator: Uint8Array, requestId: Uint8Array): Uint8Array {
-  return deriveId('parley.group.v1\0', creator, requestId);
+  return deriveConversationRaw(GROUP_ID_LABEL, creator, requestId, hashTo16Bytes);
 }
 
 const SECRET_BYTES = 8;
@@ -252,15 +262,4 @@ export function hashTo16Bytes(input: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(ID_BYTES);
   for (let i = 0; i < ID_BYTES; i++) bytes[i] = digest.charCodeAt(i);
   return bytes;
-}
-
-function deriveId(label: string, first: Uint8Array, second: Uint8Array): Uint8Array {
-  for (let i = 0; i < label.length; i++) SCRATCH[i] = label.charCodeAt(i);
-  SCRATCH.set(first, label.length);
-  SCRATCH.set(second, label.length + first.length);
-  const input = SCRATCH.subarray(0, label.length + first.length + second.length);
-  const raw = hashTo16Bytes(input);
-  raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
-  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
-  return raw;
 }

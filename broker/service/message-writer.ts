@@ -3,6 +3,7 @@
  * general-purpose codec is five times slower. message-writer.test.ts checks that both encoders produce the same bytes.
  */
 import { allocateTransient, EMPTY } from '../../core/bytes.ts';
+import { writeIdDigits } from '../../core/ids.ts';
 import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
@@ -44,8 +45,6 @@ const UUID_TEXT_BYTES = 36;
 /** An upper bound on the size of a message, excluding its body. */
 const HEAD_BYTES_MAX = 320;
 const HYPHEN = 45;
-const ALPHABET = new Uint8Array(32);
-for (let i = 0; i < 32; i++) ALPHABET[i] = '0123456789abcdefghjkmnpqrstvwxyz'.charCodeAt(i);
 const PREFIX = { usr: encodePrefix('usr_'), dev: encodePrefix('dev_'), msg: encodePrefix('msg_') };
 
 function encodePrefix(text: string): Uint8Array {
@@ -246,18 +245,7 @@ class PageWriter {
     this.#tag(field, BYTES);
     this.#varint(ID_TEXT_BYTES);
     for (let i = 0; i < prefixBytes.length; i++) this.#out[this.#at++] = prefixBytes[i] ?? 0;
-    let at = this.#at;
-    let buffer = 0;
-    let bits = 2;
-    for (let i = from; i < from + 16; i++) {
-      buffer = ((buffer << 8) | (raw[i] ?? 0)) & 0xffff;
-      bits += 8;
-      while (bits >= 5) {
-        bits -= 5;
-        this.#out[at++] = ALPHABET[(buffer >>> bits) & 31] ?? 0;
-      }
-    }
-    this.#at = at;
+    this.#at = writeIdDigits(this.#out, this.#at, raw, from);
   }
 
   /** Writes the UUID at `from` as text. */

@@ -2,6 +2,8 @@
  * Derives a signal flag from an ID. The last two bytes select the pattern (mod 12) and the hue (mod 8), so that the two
  * vary independently.
  */
+import { ID_ALPHABET } from '@parley/sdk/portable/id-format';
+
 export const PATTERNS = [
   'border',
   'halves-vertical',
@@ -26,8 +28,6 @@ interface Flag {
   readonly hue: number;
 }
 
-const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
-
 export function deriveFlag(id: string): Flag {
   const { second, last } = getLastBytes(id);
   return { pattern: PATTERNS[second % PATTERNS.length] ?? 'border', hue: last % HUES };
@@ -36,6 +36,6 @@ export function deriveFlag(id: string): Flag {
 /** Returns the last 16 bits of a 128-bit ID. They come from the last four base32 characters, which encode 20 bits. */
 function getLastBytes(id: string): { second: number; last: number } {
   let bits = 0;
-  for (const char of id.slice(-4)) bits = (bits << 5) | Math.max(0, ALPHABET.indexOf(char));
+  for (const char of id.slice(-4)) bits = (bits << 5) | Math.max(0, ID_ALPHABET.indexOf(char));
   return { second: (bits >>> 8) & 255, last: bits & 255 };
 }

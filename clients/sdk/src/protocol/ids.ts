@@ -4,6 +4,11 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import {
+  deriveConversationRaw,
+  DIRECT_ID_LABEL,
+  GROUP_ID_LABEL,
+} from '../../../../core/portable/conversation-id.ts';
+import {
   decodeId,
   ID_ALPHABET,
   ID_BYTES,
@@ -17,6 +22,7 @@ export { decodeId };
 /** The author of system messages and of the changes that an application's backend makes. It is never a member. */
 export const SYSTEM_USER_ID: UserId = 'usr_0000000000e008003kf5sq8sbd';
 
+/** The server's encoder in core/ids.ts is unrolled for speed, and would enlarge the chat's first load. */
 export function encodeId(prefix: string, raw: Uint8Array): string {
   let text = `${prefix}_`;
   let buffer = 0;
@@ -43,11 +49,11 @@ export function isId(prefix: string, text: string): boolean {
 export function directConversationId(a: UserId, b: UserId): ConversationId {
   // IDs sort the same way whether they are compared as text or as bytes.
   const [low, high] = a <= b ? [a, b] : [b, a];
-  return deriveId('parley.direct.v1\0', decodeUserId(low), decodeUserId(high));
+  return deriveId(DIRECT_ID_LABEL, decodeUserId(low), decodeUserId(high));
 }
 
 export function groupConversationId(creator: UserId, requestId: string): ConversationId {
-  return deriveId('parley.group.v1\0', decodeUserId(creator), parseUuid(requestId));
+  return deriveId(GROUP_ID_LABEL, decodeUserId(creator), parseUuid(requestId));
 }
 
 /** The IDs of a named application start with a two-byte marker and the application's number. */
@@ -62,7 +68,7 @@ export function keyedConversationId(member: UserId, key: string): ConversationId
   const backend = decodeUserId(SYSTEM_USER_ID);
   if (isInNamedApplication(member)) backend.set(user.slice(0, 6));
   const hash = sha256(new TextEncoder().encode(key));
-  return deriveId('parley.group.v1\0', backend, hash.slice(0, ID_BYTES));
+  return deriveId(GROUP_ID_LABEL, backend, hash.slice(0, ID_BYTES));
 }
 
 /** Returns the ID of the group that receives the user's reminders. It exists once the first reminder is due. */
@@ -91,14 +97,7 @@ function decodeUserId(id: UserId): Uint8Array {
   return raw;
 }
 
-function deriveId(prefix: string, a: Uint8Array, b: Uint8Array): ConversationId {
-  const label = new TextEncoder().encode(prefix);
-  const input = new Uint8Array(label.length + 2 * ID_BYTES);
-  input.set(label, 0);
-  input.set(a, label.length);
-  input.set(b, label.length + ID_BYTES);
-  const raw = sha256(input).slice(0, ID_BYTES);
-  raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
-  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
+function deriveId(label: string, a: Uint8Array, b: Uint8Array): ConversationId {
+  const raw = deriveConversationRaw(label, a, b, (input) => sha256(input).slice(0, ID_BYTES));
   return encodeId('cnv', raw);
 }
