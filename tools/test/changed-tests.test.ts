@@ -44,3 +44,37 @@ describe('a test file', () => {
     assert.ok(isChanged({ 'old/a.soak.test.ts': CODE }));
   });
 });
+
+describe('a path in a test file', () => {
+  const DEEPER = 'old/sub/a.full.test.ts';
+
+  /** In both revisions, the test file only names a path. A tool moves from `old/` to `new/`. */
+  function isPathChanged(from: string, to: string, file = DEEPER): boolean {
+    const before: Record<string, string> = { [OLD]: `run('${from}');`, 'old/tool.ts': '' };
+    const after: Record<string, string> = { [file]: `run('${to}');`, 'new/tool.ts': '' };
+    const changed = findChangedTests([parseTestFile(file, '')], {
+      paths: Object.keys({ ...before, ...after }),
+      readBefore: (path) => before[path],
+      readAfter: (path) => after[path],
+    });
+    return changed.length > 0;
+  }
+
+  it('is unchanged if it leads to the same place after the test moves', () => {
+    assert.equal(isPathChanged('..', '../..'), false);
+    assert.equal(isPathChanged('./data.json', '../data.json'), false);
+  });
+
+  it('is unchanged if it follows a file that moves', () => {
+    assert.equal(isPathChanged('./tool.ts', '../new/tool.ts', OLD), false);
+    assert.equal(isPathChanged('tool.ts', '../../new/tool.ts'), false);
+    assert.equal(isPathChanged('old/tool.ts', 'new/tool.ts'), false);
+  });
+
+  it('is changed if it leads elsewhere, even with the same text', () => {
+    assert.ok(isPathChanged('./data.json', '../other.json'));
+    assert.ok(isPathChanged('./data.json', './data.json'));
+    assert.ok(isPathChanged('./tool.ts', './tool.ts', OLD));
+    assert.ok(isPathChanged('./tool.ts', '../new/tool.ts'));
+  });
+});
