@@ -16,7 +16,7 @@ updates:
         dependency-type: development
         update-types: [minor, patch]
     ignore:
-      # Not published on npm. The version is pinned in tools/release/uws.ts and bench/uws-library.ts.
+      # Not published on npm. The version is pinned in tools/release/uws.ts and tests/harness/uws-library.ts.
       - dependency-name: uWebSockets.js
       # The types follow the oldest supported Node version.
       - dependency-name: "@types/node"

@@ -1,5 +1,5 @@
 /** `--against` and `--against-library`: compare this checkout's server with another server. */
-import { withLaunch } from './checkout.ts';
+import { withLaunch } from '../tests/harness/checkout.ts';
 import { startParleyContender } from './contenders.ts';
 import { getWebSocketLibrary } from './fleet.ts';
 import { withLibrary, type Library } from './libraries.ts';

@@ -6,11 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { call, mapParallel, type Account } from './accounts.ts';
+import { call, mapParallel, type Account } from '../tests/harness/users/accounts.ts';
 import { createApi, openAdmin, signInUsers, type Api } from './applications.ts';
 import { Histogram } from './histogram.ts';
 import { JsonClient } from './json-client.ts';
-import { getProcessTree, readCpuSeconds } from './machine.ts';
+import { getProcessTree, readCpuSeconds } from '../tests/harness/machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

@@ -1,12 +1,12 @@
 /** The `answers` scenario: an application streams many answers at once, while other users send messages. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createUsers, mapParallel, type Account } from './accounts.ts';
+import { createUsers, mapParallel, type Account } from '../tests/harness/users/accounts.ts';
 import { createApplication, openAdmin, signInUsers, type Api } from './applications.ts';
 import { Histogram } from './histogram.ts';
 import { JsonClient } from './json-client.ts';
-import { getProcessTree, readCpuSeconds } from './machine.ts';
+import { getProcessTree, readCpuSeconds } from '../tests/harness/machine.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { startPushService } from './push-service.ts';
+import { startPushService } from '../tests/harness/peers/push-service.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 interface Chat {

@@ -1,5 +1,5 @@
 /** `pairs --application`: compares the users of an application without grants with workspace users, on one server. */
-import { createUsers, mapParallel, type Account } from './accounts.ts';
+import { createUsers, mapParallel, type Account } from '../tests/harness/users/accounts.ts';
 import { createApplication, openAdmin, signInUsers, type Api } from './applications.ts';
 import { runLoads, type Measurements } from './fleet.ts';
 import type { SendLoad } from './load.ts';

@@ -1,5 +1,5 @@
 /** Creates applications and their users through the admin and server-side APIs. */
-import { call, mapParallel, type Account } from './accounts.ts';
+import { call, mapParallel, type Account } from '../tests/harness/users/accounts.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 /** Rejects unless the call and every item of a batch succeed. */

@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getCodec } from '../proto/codec.ts';
 import { ServerService } from '../proto/gen/parley/server/v1/server_pb.ts';
-import { call } from './accounts.ts';
+import { call } from '../tests/harness/users/accounts.ts';
 import { withOtherSide, type AgainstOptions } from './against.ts';
 import { createApplication, openAdmin, signInUsers } from './applications.ts';
 import { estimateTotalRatio } from './intervals.ts';
-import { getProcessTree } from './machine.ts';
+import { getProcessTree } from '../tests/harness/machine.ts';
 import { computeMedians } from './medians.ts';
 import type { Report } from './options.ts';
 import { startServer, type ServerUnderLoad } from './server-process.ts';

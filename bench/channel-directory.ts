@@ -1,6 +1,6 @@
 /** The `channel-directory` scenario: measures how long browsing and searching the directory takes. */
 import { randomUUID } from 'node:crypto';
-import { type ApiResponse, call, createUsers } from './accounts.ts';
+import { type ApiResponse, call, createUsers } from '../tests/harness/users/accounts.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

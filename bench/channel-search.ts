@@ -6,7 +6,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { seededRandom } from '../core/testing/seeded-random.ts';
-import { call, createUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { round } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';

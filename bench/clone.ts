@@ -5,9 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { getLaunch } from './checkout.ts';
+import { getLaunch } from '../tests/harness/checkout.ts';
 import type { Report } from './options.ts';
-import { LOAD_SETTINGS, waitForReadyUrl } from './server-process.ts';
+import { waitForReadyUrl } from '../tests/harness/ready-line.ts';
+import { LOAD_SETTINGS } from '../tests/harness/settings.ts';
 
 const DEADLINE_MS = 600_000;
 const POLL_MS = 200;

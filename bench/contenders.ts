@@ -1,5 +1,5 @@
 /** Prepares a Parley server or a NATS server for the same send load. */
-import { startCluster, waitForBalance } from './cluster-process.ts';
+import { startCluster, waitForBalance } from './local-cluster.ts';
 import { checkLibrary } from './libraries.ts';
 import { startNats } from './nats-server.ts';
 import { NATS_SETUPS, type LoadName, type NatsSetup } from './nats-setups.ts';

@@ -1,6 +1,6 @@
 /** `conversation-query`: times pages of ListConversations with a tenth of the conversations, and then with all of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mapParallel } from './accounts.ts';
+import { mapParallel } from '../tests/harness/users/accounts.ts';
 import { createApplication, openAdmin, type Api } from './applications.ts';
 import { fetchSearchLag, round } from './fleet.ts';
 import { Histogram } from './histogram.ts';

@@ -2,14 +2,16 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createUsers, type Account } from './accounts.ts';
-import { getNodeArguments } from './checkout.ts';
+import { createUsers, type Account } from '../tests/harness/users/accounts.ts';
+import { getNodeArguments } from '../tests/harness/checkout.ts';
 import { round, runLoads, type Measurements } from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { LOAD_SETTINGS, waitForReadyUrl, type ServerUnderLoad } from './server-process.ts';
-import { fetchMetricsPage } from './metrics-page.ts';
+import { waitForReadyUrl } from '../tests/harness/ready-line.ts';
+import { LOAD_SETTINGS } from '../tests/harness/settings.ts';
+import type { ServerUnderLoad } from './server-process.ts';
+import { fetchMetricsPage } from '../tests/harness/metrics-page.ts';
 
 type BuildLoads = (
   server: ServerUnderLoad,

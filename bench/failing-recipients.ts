@@ -4,10 +4,16 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startMockSmtp } from '../core/testing/mock-smtp.ts';
-import { call, createUsers, mapParallel, PASSWORD, type Account } from './accounts.ts';
+import {
+  call,
+  createUsers,
+  mapParallel,
+  PASSWORD,
+  type Account,
+} from '../tests/harness/users/accounts.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { startPushService } from './push-service.ts';
+import { startPushService } from '../tests/harness/peers/push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import { startServer } from './server-process.ts';
 

@@ -4,14 +4,16 @@
  * connect to the other two nodes, so this does not measure how quickly clients reconnect to another gateway.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createUsers, type Account } from './accounts.ts';
-import { fetchMetric, round } from './fleet.ts';
+import { createUsers, type Account } from '../tests/harness/users/accounts.ts';
+import { fetchMetric } from '../tests/harness/metrics-page.ts';
+import { round } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { createTextGenerator } from './search-text.ts';
 import { toDirectTarget } from './send-load.ts';
-import type { Cluster, ClusterNode, ServerUnderLoad } from './server-process.ts';
+import type { Cluster, ClusterNode } from '../tests/harness/cluster-process.ts';
+import type { ServerUnderLoad } from './server-process.ts';
 
 /**
  * Spreads the load over enough senders that each one stays below 32 unacknowledged sends, even if commits stall for

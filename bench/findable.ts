@@ -1,7 +1,7 @@
 /** `findable`: under the load of `pairs`, measures the time from a message's acknowledgement until a search returns it. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { runLoads } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import type { SendLoad } from './load.ts';

@@ -11,9 +11,9 @@ import {
   readCpuSeconds,
   getProcessTree,
   readResidentBytes,
-} from './machine.ts';
+} from '../tests/harness/machine.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { fetchMetricsPage } from './metrics-page.ts';
+import { fetchMetric } from '../tests/harness/metrics-page.ts';
 
 const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url));
 /** A large heap keeps the generator's garbage collection from competing with the server. */
@@ -266,20 +266,6 @@ export async function fetchSearchLag({ nodeUrls }: MeasuredServer): Promise<numb
 export async function sumMetric({ nodeUrls }: MeasuredServer, name: string): Promise<number> {
   const values = await Promise.all(nodeUrls.map((url) => fetchMetric(url, name)));
   return values.reduce((sum, value) => sum + value, 0);
-}
-
-export async function fetchMetric(nodeUrl: string, name: string): Promise<number> {
-  return (await fetchMetrics(nodeUrl, [name]))[0] ?? 0;
-}
-
-/** Reads several metrics with one request. Each value is the sum over all labels. */
-export async function fetchMetrics(nodeUrl: string, names: readonly string[]): Promise<number[]> {
-  const lines = (await fetchMetricsPage(nodeUrl)).split('\n');
-  return names.map((name) =>
-    lines
-      .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
-      .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0),
-  );
 }
 
 function sendCommand(generator: ChildProcess, message: ToGenerator): void {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GIB, KIB, MIB } from '../core/units.ts';
-import { call, createUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { startServer } from './server-process.ts';
 

@@ -1,5 +1,5 @@
 /** A load generator process. Receives a load definition, sets it up, runs it, and reports the results. */
-import { fetchTexts, type Account } from './accounts.ts';
+import { fetchTexts, type Account } from '../tests/harness/users/accounts.ts';
 import { encodeFocus } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient, type LoadEvents } from './load-client.ts';

@@ -8,9 +8,14 @@ import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { WebSocket } from 'ws';
 import { getCodec } from '../proto/codec.ts';
 import { ClientFrameSchema, ServerFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
-import { createDevices, createGroup, createUsers, type Account } from './accounts.ts';
+import {
+  createDevices,
+  createGroup,
+  createUsers,
+  type Account,
+} from '../tests/harness/users/accounts.ts';
 import { createSend, HEAVY_REQUESTS } from './heavy-requests.ts';
-import { readCpuSeconds } from './machine.ts';
+import { readCpuSeconds } from '../tests/harness/machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

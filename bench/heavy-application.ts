@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SERVER_METHODS } from '../api/codecs/server-methods.ts';
-import { call, createUsers } from './accounts.ts';
+import { call, createUsers } from '../tests/harness/users/accounts.ts';
 import { createApplication, openAdmin, type Api } from './applications.ts';
 import { round } from './fleet.ts';
 import {

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mapParallel } from './accounts.ts';
+import { mapParallel } from '../tests/harness/users/accounts.ts';
 import { createApplication, openAdmin } from './applications.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { measureByComponent, measureCpuPercent, readResidentMb } from './quiet.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { queryEmbedded } from './written-rows.ts';
+import { queryEmbedded } from '../tests/harness/written-rows.ts';
 
 /** A statement outside a transaction block counts as a transaction. */
 const TRANSACTIONS = `select (xact_commit + xact_rollback)::float8 as count

@@ -1,6 +1,6 @@
 /** `idle`: the memory that idle connections take. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createDevices } from './accounts.ts';
+import { createDevices } from '../tests/harness/users/accounts.ts';
 import { Fleet, getServerRss, round, takeSample } from './fleet.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { findFreePort } from '../core/testing/free-port.ts';
 import { CONFIG_TABLE } from '../platform/config/config-table.ts';
 import type { BenchOptions } from './options.ts';
-import { listenForPushes } from './push-service.ts';
+import { listenForPushes } from '../tests/harness/peers/push-service.ts';
 import { attachServer, startServer } from './server-process.ts';
 import type { SustainedOptions } from './sustained/node.ts';
 

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fetchUws, findGlibcLoader } from './uws-library.ts';
-import { getLaunch, withLaunch } from './checkout.ts';
+import { fetchUws, findGlibcLoader } from '../tests/harness/uws-library.ts';
+import { getLaunch, withLaunch } from '../tests/harness/checkout.ts';
 import { getWebSocketLibrary, type MeasuredServer } from './fleet.ts';
 
 export const LIBRARIES = { ws: 'ws', uws: 'uWebSockets.js' } as const;

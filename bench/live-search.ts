@@ -1,7 +1,7 @@
 /** `live-search`: searches all public channels while they receive messages at a steady rate. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { fetchSearchLag, round, takeSample } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';

@@ -4,7 +4,7 @@
  * no acknowledged message is lost.
  */
 import { randomUUID } from 'node:crypto';
-import { createTokenRefresher, type Account } from './accounts.ts';
+import { createTokenRefresher, type Account } from '../tests/harness/users/accounts.ts';
 import {
   encodeAuth,
   encodeCall,

@@ -2,7 +2,7 @@
  * The commands sent to a generator process and the results it returns. These are plain values, so they can be passed to
  * and from a forked process.
  */
-import type { Account } from './accounts.ts';
+import type { Account } from '../tests/harness/users/accounts.ts';
 
 export type Transport = 'websocket' | 'poll' | 'connect';
 

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readCpuSeconds } from './machine.ts';
+import { readCpuSeconds } from '../tests/harness/machine.ts';
 import type { Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

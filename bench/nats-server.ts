@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeasuredServer } from './fleet.ts';
-import { getProcessTree } from './machine.ts';
+import { getProcessTree } from '../tests/harness/machine.ts';
 import { NatsClient } from './nats-client.ts';
 import type { NatsSetup } from './nats-setups.ts';
 

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TrialNodes } from '../cli/capacity/trial-nodes.ts';
 import { DEFAULT_USAGE } from '../cli/capacity/usage-profile.ts';
-import { createUsers, mapParallel, type Account } from './accounts.ts';
+import { createUsers, mapParallel, type Account } from '../tests/harness/users/accounts.ts';
 import { LoadClient } from './load-client.ts';
-import { readSocketLimits } from './machine.ts';
+import { readSocketLimits } from '../tests/harness/machine.ts';
 import { computeMedians } from './medians.ts';
 import { READ_AFTER_MS } from './node-share-gateways.ts';
 import { SETTLE_MS, fetchResidentBytes, measureAboveIdle, sendBursts } from './node-share-load.ts';

@@ -10,7 +10,7 @@ import { NOOP_LOGGER } from '../core/observe.ts';
 import { ROUTES_FLAG } from '../core/record-flags.ts';
 import { RECORD, forEachRecord, kindAt, positionAt, requestAt, type Slab } from '../core/record.ts';
 import { REAL_TIMERS } from '../platform/system/real-time.ts';
-import { mapParallel } from './accounts.ts';
+import { mapParallel } from '../tests/harness/users/accounts.ts';
 
 const CONVERSATIONS = 2048;
 /** A prime, so that the users are spread over any usual number of Links. */

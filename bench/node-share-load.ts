@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TrialNodes } from '../cli/capacity/trial-nodes.ts';
 import { CONFIG_TABLE } from '../platform/config/config-table.ts';
-import { fetchMetric } from './fleet.ts';
+import { fetchMetric } from '../tests/harness/metrics-page.ts';
 import type { BenchOptions } from './options.ts';
 
 /** Sends leave in bursts, because a node at its capacity handles many per wakeup. */

@@ -3,12 +3,17 @@
  * default lifetime, and are renewed on the server's warning, as in the SDKs.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createTokenRefresher, createUsers, mapParallel, type Account } from './accounts.ts';
+import {
+  createTokenRefresher,
+  createUsers,
+  mapParallel,
+  type Account,
+} from '../tests/harness/users/accounts.ts';
 import { fetchSearchLag, getServerRss, round, runLoads } from './fleet.ts';
 import { encodeAuth, encodeListConversations, ProtoReader } from './frames.ts';
 import { LoadClient } from './load-client.ts';
 import type { SendLoad } from './load.ts';
-import { getProcessTree, readCpuSeconds } from './machine.ts';
+import { getProcessTree, readCpuSeconds } from '../tests/harness/machine.ts';
 import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { buildSendLoad, toDirectTarget, waitForFlush } from './send-load.ts';

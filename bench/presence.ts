@@ -3,12 +3,12 @@
  * load on the server and how long a change takes to reach all watchers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createGroup, createUsers, type Account } from './accounts.ts';
+import { createGroup, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { round } from './fleet.ts';
 import { encodeFocus, encodeSetPresence } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
-import { readCpuSeconds, getProcessTree } from './machine.ts';
+import { readCpuSeconds, getProcessTree } from '../tests/harness/machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

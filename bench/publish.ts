@@ -2,7 +2,7 @@
  * Compares one gRPC Publish stream with one WebSocket per sender. Both use the same text, window and number of
  * conversations. The recipients stay on WebSockets.
  */
-import { call, createUsers, mapParallel } from './accounts.ts';
+import { call, createUsers, mapParallel } from '../tests/harness/users/accounts.ts';
 import { round, runLoads, type Measurements } from './fleet.ts';
 import type { PublishTarget, SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';

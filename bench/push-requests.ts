@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { getLaunch } from './checkout.ts';
+import { getLaunch } from '../tests/harness/checkout.ts';
 import { estimateTypicalRatio } from './intervals.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { setUpTls } from './tls.ts';

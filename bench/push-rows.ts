@@ -7,12 +7,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_USAGE } from '../cli/capacity/usage-profile.ts';
 import { waitFor } from '../core/testing/wait-for.ts';
 import { FakeWebPush } from '../services/push/testing/fake-web-push.ts';
-import { call, createGroup, createUsers, mapParallel, type Account } from './accounts.ts';
+import {
+  call,
+  createGroup,
+  createUsers,
+  mapParallel,
+  type Account,
+} from '../tests/harness/users/accounts.ts';
 import { LoadClient } from './load-client.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { countWrittenRows, queryEmbedded, subtractRows } from './written-rows.ts';
+import { countWrittenRows, queryEmbedded, subtractRows } from '../tests/harness/written-rows.ts';
 
 const NOTIFIED_PERCENTS = [0, 20, 60];
 const USERS_MIN = 60;

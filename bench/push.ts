@@ -3,15 +3,15 @@
  * receives the notification, and the rows that PostgreSQL writes. The push service is a mock that accepts everything.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createUsers, type Account } from './accounts.ts';
-import { fetchMetrics } from './fleet.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
+import { fetchMetrics } from '../tests/harness/metrics-page.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { createTextGenerator } from './search-text.ts';
-import { startPushService } from './push-service.ts';
+import { startPushService } from '../tests/harness/peers/push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { countWrittenRows, subtractRows } from './written-rows.ts';
+import { countWrittenRows, subtractRows } from '../tests/harness/written-rows.ts';
 
 const TEXT = createTextGenerator(100);
 /** An offline device, and the commit time of the message whose notification is still pending. */

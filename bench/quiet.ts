@@ -1,9 +1,9 @@
 /** `quiet`: measures the resource usage of an idle server, separately for the node and its PostgreSQL. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createUsers } from './accounts.ts';
+import { call, createUsers } from '../tests/harness/users/accounts.ts';
 import { sumMetric } from './fleet.ts';
-import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts';
+import { readCpuSeconds, getProcessTree, readResidentBytes } from '../tests/harness/machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

@@ -1,6 +1,6 @@
 /** The load of the `resize` scenario: pairs of users who send varied text and keep track of every acknowledgement. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fetchTexts, type Account } from './accounts.ts';
+import { fetchTexts, type Account } from '../tests/harness/users/accounts.ts';
 import { round } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';

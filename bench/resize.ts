@@ -4,12 +4,14 @@
  * to the other two initial nodes, so this does not measure how quickly clients reconnect to another gateway.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createUsers } from './accounts.ts';
-import { fetchMetrics, round } from './fleet.ts';
+import { createUsers } from '../tests/harness/users/accounts.ts';
+import { fetchMetrics } from '../tests/harness/metrics-page.ts';
+import { round } from './fleet.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { ResizeLoad } from './resize-load.ts';
-import type { Cluster, ClusterMap, ClusterNode, ServerUnderLoad } from './server-process.ts';
+import type { Cluster, ClusterMap, ClusterNode } from '../tests/harness/cluster-process.ts';
+import type { ServerUnderLoad } from './server-process.ts';
 
 const ADDED_NODES = 3;
 const REBALANCE_MS_MAX = 1_800_000;

@@ -1,5 +1,5 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
-import { createGroup, createUsers, type Account } from './accounts.ts';
+import { createGroup, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { runApplicationPairs } from './application-pairs.ts';
 import { runConversationQuery } from './conversation-query.ts';
 import { runIdle } from './idle.ts';

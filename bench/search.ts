@@ -3,7 +3,7 @@
  * common and most are rare. Each user then searches for words in the messages they can read.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, createUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from '../tests/harness/users/accounts.ts';
 import { sumMetric, round } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';

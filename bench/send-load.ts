@@ -1,6 +1,6 @@
 /** Helpers for generating load, shared by several scenarios. */
 import { setTimeout } from 'node:timers/promises';
-import type { Account } from './accounts.ts';
+import type { Account } from '../tests/harness/users/accounts.ts';
 import type { SendLoad } from './load.ts';
 import type { BenchOptions } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';

@@ -5,55 +5,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { getLaunch, getNodeArguments } from './checkout.ts';
-import { copyFolder, measureDiskBytes } from './machine.ts';
-
-const READY_DEADLINE_MS = 180_000;
-
-/** These settings use free ports, cheap password hashing and tokens that outlast a run, and disable the limits intended for human users. */
-export const LOAD_SETTINGS: Readonly<Record<string, string>> = {
-  PARLEY_HTTP_PORT: '0',
-  PARLEY_WS_PORT: '0',
-  PARLEY_GRPC_PORT: '0',
-  PARLEY_LOG_LEVEL: 'warn',
-  PARLEY_PASSWORD_MEMORY_KIB: '64',
-  PARLEY_FRAME_RATE: '1000000',
-  PARLEY_FRAME_BURST: '1000000',
-  PARLEY_REQUEST_RATE: '1000000',
-  PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
-};
-
-export interface ClusterNode {
-  readonly id: number;
-  readonly pid: number;
-  readonly url: string;
-  readonly webSocketUrl: string;
-}
-
-export interface ClusterMap {
-  readonly members: readonly unknown[];
-  readonly isRebalancing: boolean;
-}
-
-/** The nodes behind one URL. Each node is restarted when it exits. */
-export interface Cluster {
-  readonly url: string;
-  /** The most recently started process for each node, in node order. */
-  readonly nodes: readonly ClusterNode[];
-  /** Resolves when a new process for this node is serving requests. */
-  waitForRestart(killed: ClusterNode): Promise<ClusterNode>;
-  /** Sends SIGKILL and resolves when the cluster command reports that the node has exited. */
-  kill(node: ClusterNode): Promise<void>;
-  /** Runs an operator command on that node. Resolves to its standard output, and rejects if it fails. */
-  runCommand(node: ClusterNode, command: readonly string[]): Promise<string>;
-  /**
-   * Runs `parley node add` on that node, and starts the new nodes with their join codes. Resolves when they are serving.
-   * They are not part of `nodes` and are not restarted.
-   */
-  addNodes(on: ClusterNode, count: number): Promise<ClusterNode[]>;
-  /** Returns the node's copy of the cluster map, if it has one. Polling it costs the cluster nothing. */
-  readMap(node: ClusterNode): ClusterMap | undefined;
-}
+import { getLaunch, getNodeArguments } from '../tests/harness/checkout.ts';
+import { copyFolder, measureDiskBytes } from '../tests/harness/machine.ts';
+import type { Cluster } from '../tests/harness/cluster-process.ts';
+import { waitForReadyUrl } from '../tests/harness/ready-line.ts';
+import { LOAD_SETTINGS } from '../tests/harness/settings.ts';
 
 export interface ServerUnderLoad {
   readonly url: string;
@@ -189,31 +145,6 @@ async function spawnServer(
   });
   const url = await waitForReadyUrl(child);
   return { child, url, readyMs: Math.round(performance.now() - began) };
-}
-
-/** Returns the URL from the ready line. Rejects if the process exits first. */
-export async function waitForReadyUrl(
-  child: ChildProcess,
-  deadlineMs: number = READY_DEADLINE_MS,
-): Promise<string> {
-  let text = '';
-  return new Promise((done, fail) => {
-    const timer = setTimeout(
-      () => fail(new TypeError(`no ready line in ${deadlineMs} ms: ${text}`)),
-      deadlineMs,
-    );
-    child.stdout?.on('data', (bytes: Buffer) => {
-      text += bytes.toString();
-      const url = /open (http\S+)/.exec(text)?.[1];
-      if (url === undefined) return;
-      clearTimeout(timer);
-      done(url);
-    });
-    child.once('exit', (code) => {
-      clearTimeout(timer);
-      fail(new TypeError(`the server exited with code ${code} before it was ready`));
-    });
-  });
 }
 
 /** Returns the size in bytes of a node's message state and of its log. */

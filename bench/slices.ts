@@ -19,7 +19,7 @@ import {
 } from './fleet.ts';
 import { estimateTotalRatio, estimateTypicalRatio, type Ratio, type Turns } from './intervals.ts';
 import { now, type LoadResult, type SendLoad } from './load.ts';
-import { getProcessTree } from './machine.ts';
+import { getProcessTree } from '../tests/harness/machine.ts';
 
 /** This part of a slice is not measured. The pipeline fills, and search indexing notices the load and is throttled. */
 const LEAD_IN_SECONDS = 0.75;

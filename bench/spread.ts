@@ -1,5 +1,5 @@
 /** The `spread` scenario: measures the cost of first messages and the overhead of existing conversations. */
-import { createUsers } from './accounts.ts';
+import { createUsers } from '../tests/harness/users/accounts.ts';
 import { round, runLoads, type Measurements, type Timing } from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import type { AgainstOptions } from './against.ts';
-import { getLaunch, getNodeArguments } from './checkout.ts';
+import { getLaunch, getNodeArguments } from '../tests/harness/checkout.ts';
 import type { BenchOptions, Report } from './options.ts';
 
 export interface AvailabilityOptions {

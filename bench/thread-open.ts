@@ -1,5 +1,11 @@
 /** The `thread-open` scenario: compares the time to open a thread in a small and in a large conversation. */
-import { call, createGroup, createTokenRefresher, createUsers, type Account } from './accounts.ts';
+import {
+  call,
+  createGroup,
+  createTokenRefresher,
+  createUsers,
+  type Account,
+} from '../tests/harness/users/accounts.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
 import type { BenchOptions, Report } from './options.ts';

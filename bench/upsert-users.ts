@@ -1,5 +1,5 @@
 /** The `upsert-users` scenario: measures the batch calls that an application uses to import and manage its users. */
-import { call } from './accounts.ts';
+import { call } from '../tests/harness/users/accounts.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 

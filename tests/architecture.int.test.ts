@@ -67,7 +67,7 @@ const ONLY = splitWords({
   // The node-share benchmark acts as the other nodes of a cluster, and the push benchmarks use providers and mocks.
   // `sustained` imitates uWebSockets.js, and reconnects as the SDK does. `cluster-loops` runs single components.
   bench:
-    'core proto broker/runtime broker/service api/codecs api/conversations api/runtime api/store-client platform/system platform/config platform/outbound services/push cluster cli/capacity gateways/websocket clients/sdk',
+    'core proto broker/runtime broker/service api/codecs api/conversations api/runtime api/store-client platform/system platform/config platform/outbound services/push cluster cli/capacity gateways/websocket clients/sdk tests/harness',
   conformance: 'proto',
   examples: '',
   // The generators read tables that these modules define.
@@ -158,7 +158,7 @@ describe('architecture', () => {
     );
     const named = [...ruled, ...[...ONLY, ...NEVER].flat(2)];
     assert.deepEqual(
-      named.filter((folder) => !paths.some((path) => isInside(path, folder))),
+      named.filter((folder) => !sources.some(({ path }) => isInside(path, folder))),
       [],
     );
   });

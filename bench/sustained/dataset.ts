@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mapParallel, type Account } from '../accounts.ts';
+import { mapParallel, type Account } from '../../tests/harness/users/accounts.ts';
 import { createApi, type Api } from '../applications.ts';
 import {
   COMMUNITY_USERS,
@@ -17,8 +17,8 @@ import {
   OFFLINE_USERS,
 } from '../community.ts';
 import { fetchSearchLag } from '../fleet.ts';
-import { copyFolder } from '../machine.ts';
-import { listenForPushes, registerDevices } from '../push-service.ts';
+import { copyFolder } from '../../tests/harness/machine.ts';
+import { listenForPushes, registerDevices } from '../../tests/harness/peers/push-service.ts';
 import { startServer, type ServerUnderLoad } from '../server-process.ts';
 
 /** Access tokens last for a day. */

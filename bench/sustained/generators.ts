@@ -1,7 +1,7 @@
 /** Divides the communities among generator processes, and commands them as one. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { getModuleUrl } from '../checkout.ts';
+import { getModuleUrl } from '../../tests/harness/checkout.ts';
 import { COMMUNITY_USERS } from '../community.ts';
 import { GENERATOR_FLAGS } from '../fleet.ts';
 import { Children } from './children.ts';

@@ -4,11 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withOtherSide, type AgainstOptions } from '../against.ts';
-import { getLaunch, withLaunch } from '../checkout.ts';
+import { getLaunch, withLaunch } from '../../tests/harness/checkout.ts';
 import { getWebSocketLibrary } from '../fleet.ts';
 import { checkLibrary } from '../libraries.ts';
-import { readSocketLimits } from '../machine.ts';
-import { listenForPushes, registerDevices, type PushService } from '../push-service.ts';
+import { readSocketLimits } from '../../tests/harness/machine.ts';
+import {
+  listenForPushes,
+  registerDevices,
+  type PushService,
+} from '../../tests/harness/peers/push-service.ts';
 import type { ServerUnderLoad } from '../server-process.ts';
 import { setUpTls, type TlsKey } from '../tls.ts';
 import { Children } from './children.ts';

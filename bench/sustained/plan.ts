@@ -1,6 +1,6 @@
 /** Decides which processes hold the sockets of `sustained`, within the machine's limits. */
 import { COMMUNITY_USERS } from '../community.ts';
-import type { SocketLimits } from '../machine.ts';
+import type { SocketLimits } from '../../tests/harness/machine.ts';
 
 /** A larger heap would add the generator's own garbage collection to the latencies. */
 const GENERATOR_USERS_MAX = 12_500;

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'mocha';
-import { withLaunch } from '../checkout.ts';
+import { withLaunch } from '../../tests/harness/checkout.ts';
 import { readRefreshSeconds } from './rates.ts';
 
 describe('the workloads of the sustained benchmark', () => {

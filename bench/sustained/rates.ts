@@ -1,5 +1,5 @@
 /** The workloads of `sustained`, as actions per second. */
-import { getModuleUrl } from '../checkout.ts';
+import { getModuleUrl } from '../../tests/harness/checkout.ts';
 import { SEARCHES_PER_MESSAGE } from '../community.ts';
 import { WORKLOADS } from '../sizing-workloads.ts';
 

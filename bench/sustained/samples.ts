@@ -1,9 +1,9 @@
 /** Samples the server's CPU time, memory and counters. */
 import { readFileSync } from 'node:fs';
 import type { ThreadCores } from '../../cli/capacity/sustained-fit.ts';
-import { getProcessTree, readCpuSeconds } from '../machine.ts';
+import { getProcessTree, readCpuSeconds } from '../../tests/harness/machine.ts';
 import type { ServerUnderLoad } from '../server-process.ts';
-import { fetchMetricsPage } from '../metrics-page.ts';
+import { fetchMetricsPage } from '../../tests/harness/metrics-page.ts';
 
 interface Processes {
   readonly server: ServerUnderLoad;

@@ -5,7 +5,7 @@ import type {
   ConnectionMachine,
   TimerName,
 } from '../../clients/sdk/dist/clients/sdk/src/connection/connection-machine.js';
-import { call, type Account } from '../accounts.ts';
+import { call, type Account } from '../../tests/harness/users/accounts.ts';
 import { openSocket, type RawSocket } from '../raw-socket.ts';
 import { queueAttempt } from './attempt-queue.ts';
 import { Deferred } from './deferred.ts';

@@ -23,7 +23,7 @@ import type { MergedObservations } from './observations.ts';
 import { getRates, MIXES, type Rates } from './rates.ts';
 import { measureRestart } from './restart.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits, type Sample } from './samples.ts';
-import { fetchMetricsPage } from '../metrics-page.ts';
+import { fetchMetricsPage } from '../../tests/harness/metrics-page.ts';
 
 const EMPTY_MS = 20_000;
 const QUIET_MS = 5000;

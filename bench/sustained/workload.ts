@@ -1,7 +1,7 @@
 /** Drives one generator's devices at fixed rates, however slowly the server responds, and counts what they observe. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alignDeadline } from '../../core/align-deadline.ts';
-import { mapParallel } from '../accounts.ts';
+import { mapParallel } from '../../tests/harness/users/accounts.ts';
 import {
   COMMUNITY_USERS,
   CONTACT_OFFSETS,

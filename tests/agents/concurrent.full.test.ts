@@ -22,7 +22,7 @@ import { encodeStream } from '../../services/team/assistant/testing/fake-openai.
 import { installLibraries, type Library } from '../languages/server-libraries/installations.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { ApplicationsFixture, type TestApplication } from '../system/applications/fixture.ts';
-import { TopicReader } from '../system/topic-reader.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 import { listAnswers, startExampleAgent } from './example-agent.ts';
 
 const TOPIC = 'message-events';

@@ -5,7 +5,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { MODEL } from '../../services/team/assistant/testing/fake-openai.ts';
 import { ROOT } from '../manual/blocks.ts';
 import type { TestApplication } from '../system/applications/fixture.ts';
-import { TopicReader } from '../system/topic-reader.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 
 export const EXAMPLE: string = join(ROOT, 'docs/examples/agent.mjs');
 

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Library } from '../languages/server-libraries/installations.ts';
 import type { ApplicationsFixture, TestApplication } from '../system/applications/fixture.ts';
-import { TopicReader } from '../system/topic-reader.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 import { listAnswers } from './example-agent.ts';
 
 interface ModelCall {

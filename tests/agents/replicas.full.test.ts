@@ -15,9 +15,9 @@ import { encodeChunk, encodeStream } from '../../services/team/assistant/testing
 import { installLibraries, type Library } from '../languages/server-libraries/installations.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
-import { openReader } from '../system/preview-reader.ts';
+import { openReader } from '../harness/users/preview-reader.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { startVersion } from '../upgrade/upgrade-steps.ts';
 import { extractRelease } from '../upgrade/versions.ts';
 import { EXAMPLE, listAnswers, startExampleAgent } from './example-agent.ts';

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import type { ClusterNode } from '../../bench/server-process.ts';
+import type { ClusterNode } from '../harness/cluster-process.ts';
 import { toErrorMessage } from '../../core/errors.ts';
 import { DELAY_BOUNDS_S } from '../../core/histogram.ts';
 import { IDLE_PERIOD_MS } from '../../core/idle-timer.ts';

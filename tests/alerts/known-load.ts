@@ -1,15 +1,15 @@
 /** Sends a known load with known delays to three nodes and an edge, and records what its clients saw. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { fetchMetric } from '../../bench/fleet.ts';
-import type { ClusterNode } from '../../bench/server-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
+import type { ClusterNode } from '../harness/cluster-process.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { TestClient } from '../../gateways/testing/test-client.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { connect, openSocket } from '../edge/edge-fixture.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { TopicReader } from '../system/topic-reader.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 import type { MonitoredCluster } from './monitored-cluster.ts';
 
 /** In each round, Ana writes to Ben, who acknowledges on two devices, and to Dan, who is offline. */

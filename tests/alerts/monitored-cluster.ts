@@ -10,8 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import type { ClusterNode } from '../../bench/server-process.ts';
+import { ClusterProcess, type ClusterNode } from '../harness/cluster-process.ts';
 import { readStatusBytes } from '../../bench/sustained/samples.ts';
 import { Database } from '../../platform/database/database.ts';
 import {
@@ -19,7 +18,7 @@ import {
   formatPostgresUrl,
 } from '../../platform/postgres/embedded-postgres.ts';
 import { createEdge } from '../edge/edge-fixture.ts';
-import { sendSignal, type ServerUnderTest } from '../system/server-under-test.ts';
+import { sendSignal, type ServerUnderTest } from '../harness/server-under-test.ts';
 import { Prometheus } from './prometheus.ts';
 
 export const SHARDS = 4;

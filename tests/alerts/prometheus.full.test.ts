@@ -13,8 +13,8 @@ import {
   findRunningPostgres,
   formatPostgresUrl,
 } from '../../platform/postgres/embedded-postgres.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { Prometheus, RULES } from './prometheus.ts';
 
 const PART_OF_FORM =

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createClient, type Client } from '@parley/sdk';
 import { nodeWebSocket } from '@parley/sdk/node';
-import { RestUser, type Json } from '../system/rest-user.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 
 export class AssistantUser extends RestUser {
   async call(method: string, path: string, body?: Json): Promise<Json> {

@@ -14,9 +14,9 @@ import {
 } from '../../services/team/assistant/testing/fake-openai.ts';
 import { createEdge, getGrpcAddress, readMetric } from '../edge/edge-fixture.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { AssistantUser } from './assistant-user.ts';
 
 describe('the assistant (R244)', () => {

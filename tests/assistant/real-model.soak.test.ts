@@ -8,9 +8,9 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { listAnswers, startExampleAgent } from '../agents/example-agent.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
-import { openReader } from '../system/preview-reader.ts';
+import { openReader } from '../harness/users/preview-reader.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { AssistantUser } from './assistant-user.ts';
 
 const MESSAGES = [

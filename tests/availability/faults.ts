@@ -1,6 +1,6 @@
 /** The faults, in the order in which they run. */
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import { sendSignal } from '../system/server-under-test.ts';
+import { sendSignal } from '../harness/server-under-test.ts';
 import { HOST_IDS } from './hosts.ts';
 import { TOKEN_TTL_MS, type Installation } from './installation.ts';
 import type { Operation } from './probes.ts';

@@ -3,7 +3,7 @@ import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_pro
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv, promisify } from 'node:util';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { getAddress, MachineNetwork, OWN_HOST } from '../cluster/machine-network.ts';
 import { POSTGRES_BIN, ROOT } from './programs.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
-import { getNodeArguments } from '../../bench/checkout.ts';
+import { getNodeArguments } from '../harness/checkout.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { getAddress } from '../cluster/machine-network.ts';
 import { HOST_DIR, HOST_IDS, Hosts, PATIENT, PROXY_ADDRESS } from './hosts.ts';

@@ -1,7 +1,7 @@
 /** The program that `measureAvailability` starts in private namespaces. Its arguments are a folder, a checkout and the faults. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withLaunch } from '../../bench/checkout.ts';
+import { withLaunch } from '../harness/checkout.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { waitUntilHealthy } from '../cluster/doctor-findings.ts';
 import { FAULTS } from './faults.ts';

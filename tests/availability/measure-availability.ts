@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { installPrograms, ROOT } from './programs.ts';
 import type { RunResult } from './report.ts';
 

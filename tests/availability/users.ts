@@ -2,7 +2,7 @@
 import type * as Sdk from '@parley/sdk';
 import type * as SdkAuth from '@parley/sdk/auth';
 import WebSocket from 'ws';
-import { getModuleUrl } from '../../bench/checkout.ts';
+import { getModuleUrl } from '../harness/checkout.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { PATIENT } from './hosts.ts';
 import { PUBLIC_URL } from './proxies.ts';

@@ -1,7 +1,7 @@
 /** The clients of one run, and the record of everything that the server acknowledged to them. */
 import type { Client, Conversation } from '@parley/sdk';
-import { mapParallel } from '../../bench/accounts.ts';
-import { startPushService } from '../../bench/push-service.ts';
+import { mapParallel } from '../harness/users/accounts.ts';
+import { startPushService } from '../harness/peers/push-service.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { GrpcService } from './grpc-service.ts';
 import { HOST_IDS, PROXY_ADDRESS } from './hosts.ts';

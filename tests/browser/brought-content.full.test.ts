@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { createPhoto } from './test-files.ts';

@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Locator } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Coturn } from '../system/coturn.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
+import { Coturn } from '../harness/peers/coturn.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { openBrowser } from './browser.ts';
 import {

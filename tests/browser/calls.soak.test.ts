@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Coturn } from '../system/coturn.ts';
+import { Coturn } from '../harness/peers/coturn.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn } from './api.ts';
 import { BrowserProcesses } from './browser-processes.ts';

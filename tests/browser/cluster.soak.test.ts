@@ -3,7 +3,7 @@
 /** Runs the walkthrough without WebSockets against three nodes, one of which is killed during the test. Requests can go to any node. */
 import type { Browser } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { openBrowser } from './browser.ts';
 import { runTransportWalkthrough } from './transport-walkthrough.ts';
 import { closeDevice, type Device, openDevice } from './user-actions.ts';

@@ -15,7 +15,7 @@ import { after, before, describe, it } from 'mocha';
 import { PERMISSIONS } from '../../core/permissions.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { uniqueUsername, openDirect, openFromList, pageErrors, send } from './user-actions.ts';

@@ -9,7 +9,7 @@ import { createAuth } from '@parley/sdk/auth';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { RunningServer } from './running-server.ts';

@@ -7,11 +7,11 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
-import { queryEmbedded } from '../../bench/written-rows.ts';
+import { queryEmbedded } from '../harness/written-rows.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { getFindings } from '../cluster/doctor-findings.ts';
-import { Inbox } from '../system/inbox.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { call, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
 import { RunningServer } from './running-server.ts';
@@ -27,7 +27,7 @@ describe('email for missed messages', function () {
   const inbox = new Inbox();
   const server = new RunningServer((url) => ({
     ...inbox.settings,
-    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../system/fast-jobs.ts')}`,
+    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../harness/preload/fast-jobs.ts')}`,
     PARLEY_PUBLIC_URL: url,
     PARLEY_MAIL_NOTIFICATION_DELAY_MS: '1000',
   }));

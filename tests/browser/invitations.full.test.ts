@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { MailServer } from '../providers/mail-server.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn } from './api.ts';

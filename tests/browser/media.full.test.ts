@@ -13,7 +13,7 @@ import {
   ISO_POSITION,
   mp4WithLocation,
 } from '../../core/testing/geotagged.ts';
-import { MediaClient } from '../system/media-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { logIn, sendMessage } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';

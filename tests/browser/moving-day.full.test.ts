@@ -11,7 +11,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MailServer } from '../providers/mail-server.ts';
-import { createZip } from '../system/import-job-client.ts';
+import { createZip } from '../harness/users/import-job-client.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { openBrowser } from './browser.ts';
 import { recordConnections } from './call-actions.ts';

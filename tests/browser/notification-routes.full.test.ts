@@ -11,7 +11,7 @@ import {
 } from '../../platform/postgres/embedded-postgres.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { query } from '../migration/external-postgres.ts';
-import { Inbox } from '../system/inbox.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
@@ -34,7 +34,7 @@ describe('the routes to a user', function () {
   const service = new FakeWebPush();
   const server = new RunningServer((url) => ({
     ...inbox.settings,
-    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../system/fast-jobs.ts')}`,
+    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../harness/preload/fast-jobs.ts')}`,
     PARLEY_PUBLIC_URL: url,
     PARLEY_PUSH_PRIVATE: 'on',
     PARLEY_MAIL_NOTIFICATION_DELAY_MS: '1000',

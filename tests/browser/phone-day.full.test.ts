@@ -8,7 +8,7 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MailServer } from '../providers/mail-server.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { call, type Caller, logIn } from './api.ts';
 import { openAndroid, openIPhone } from './phones.ts';
 import { RunningServer } from './running-server.ts';

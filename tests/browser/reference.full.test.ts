@@ -4,7 +4,7 @@
 /** Tests the API reference page. Under the server's own security policy, it signs in, makes a call and shows the response. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { uniqueUsername } from './user-actions.ts';

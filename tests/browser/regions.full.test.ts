@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { createUsers } from '../../bench/accounts.ts';
+import { createUsers } from '../harness/users/accounts.ts';
 import { openBrowser } from './browser.ts';
 import {
   areSettled,

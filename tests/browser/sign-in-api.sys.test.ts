@@ -7,9 +7,9 @@ import { createAuth, signInWays, wantedStep } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import { TOTP } from 'otpauth';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
-import { Inbox } from '../system/inbox.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse battery';

@@ -12,8 +12,8 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { call, type Caller, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
-import { Inbox } from '../system/inbox.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
 import {
   LIGHT_DEVICE,
   closeDevice,

@@ -1,6 +1,6 @@
 /** A short version of the walkthrough for users whose network blocks WebSockets. */
 import assert from 'node:assert/strict';
-import type { RequestTransport } from '../system/faulty-proxy.ts';
+import type { RequestTransport } from '../harness/peers/faulty-proxy.ts';
 import type { TestUser } from './browser-fixture.ts';
 import {
   goOnline,

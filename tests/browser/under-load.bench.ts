@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
-import { createUsers, type Account } from '../../bench/accounts.ts';
+import { createUsers, type Account } from '../harness/users/accounts.ts';
 import { Fleet } from '../../bench/fleet.ts';
 import { now as readClock } from '../../bench/load.ts';
 import { startServer, type ServerUnderLoad } from '../../bench/server-process.ts';

@@ -2,7 +2,7 @@
 import { type Auth, createAuth, type SessionStore, type StoredSession } from '@parley/sdk/auth';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FaultyProxy } from '../system/faulty-proxy.ts';
+import { FaultyProxy } from '../harness/peers/faulty-proxy.ts';
 import { benchmarkBrowsers } from './browser.ts';
 import { doubleClickActions } from './double-clicks.ts';
 

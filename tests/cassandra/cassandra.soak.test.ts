@@ -13,9 +13,9 @@ import { checkHistoryTable } from '../../platform/data-directory/open-history.ts
 import { checkHistory } from '../checker/chat-checker.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { createRandom, NEMESIS_ENV, startLoad } from '../system/nemesis-run.ts';
-import { RestUser, type Json } from '../system/rest-user.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 import { searchIndexed } from '../system/search-indexing.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CassandraUnderTest } from './cassandra-under-test.ts';
 
 const PATIENCE = { timeoutMs: 90_000 };

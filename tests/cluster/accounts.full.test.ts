@@ -4,7 +4,7 @@
 /** Tests accounts that several nodes share through a single PostgreSQL database. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 

@@ -12,8 +12,8 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/emb
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupRunner, type CliResult } from '../system/backup-runner.ts';
-import { createRandomBytes, MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 
 type Settings = Readonly<Record<string, string>>;

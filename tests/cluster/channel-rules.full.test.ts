@@ -8,9 +8,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { Backend } from '../system/server-api/backend.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

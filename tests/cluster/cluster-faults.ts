@@ -1,6 +1,6 @@
 /** Faults that can be injected into one of three nodes at any time without causing message loss. */
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric, fetchMetrics } from '../../bench/fleet.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric, fetchMetrics } from '../harness/metrics-page.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 

@@ -11,7 +11,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { BrokerService } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { SeparateNodes } from './separate-nodes.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -11,7 +11,7 @@ import { defaultConfig } from '../../server/testing/default-config.ts';
 import type { AdminCalls } from '../../platform/service/admin-calls.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 export const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 

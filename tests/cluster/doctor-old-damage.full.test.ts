@@ -9,8 +9,8 @@ import { afterEach, before, beforeEach, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { MediaClient, createRandomBytes } from '../system/media-client.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CURRENT_VERSION, extractRelease, type Version } from '../upgrade/versions.ts';
 import { DoctorFixture, WAIT, callAdmin, expectProblems } from './doctor-fixture.ts';
 

@@ -9,8 +9,8 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
-import { MediaClient, createRandomBytes } from '../system/media-client.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { DoctorFixture, WAIT, callAdmin, expectProblems, fetchProblems } from './doctor-fixture.ts';
 
 /** Backups and their tests run one after another at low priority, so a busy machine delays them most. */

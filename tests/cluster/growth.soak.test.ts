@@ -12,7 +12,7 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/emb
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SplitTraffic } from '../system/split-traffic.ts';
 import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 

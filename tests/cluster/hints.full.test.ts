@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { createAuth } from '@parley/sdk/auth';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 

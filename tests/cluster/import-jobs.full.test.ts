@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import {
   countImported,
   createZip,
   ImportJobClient,
   makeAdmin,
-} from '../system/import-job-client.ts';
-import { RestUser } from '../system/rest-user.ts';
+} from '../harness/users/import-job-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 describe('an import job in a cluster', () => {

@@ -17,8 +17,8 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 

@@ -2,9 +2,9 @@
 // @covers broker/service/live-previews.ts gateways/live/preview-frames.ts api/messages/typing-calls.ts core/typing-signal.ts
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openReader } from '../system/preview-reader.ts';
+import { openReader } from '../harness/users/preview-reader.ts';
 import { Backend } from '../system/server-api/backend.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 
 describe('a local cluster that starts again', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-restart-'));

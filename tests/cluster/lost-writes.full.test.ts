@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { readText } from '../../platform/system/file-text.ts';
@@ -14,8 +14,8 @@ import { TOTAL_WRITES } from '../../services/recovery/inventory/write-counters.t
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { query } from '../migration/external-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { MediaClient } from '../system/media-client.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { callAdmin, DoctorFixture, expectProblems, fetchProblems, WAIT } from './doctor-fixture.ts';
 
 const PLAIN = { mimeType: 'application/octet-stream' };

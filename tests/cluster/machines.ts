@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { LOAD_SETTINGS } from '../harness/settings.ts';
 import type { Placement } from '../../broker/placement/replica-placement.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readCachedMap } from '../../platform/data-directory/map-cache.ts';
@@ -10,7 +10,7 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/emb
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { buildInterposer, type Interposer } from '../system/power-cut.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { LargeClusterServers } from './large-cluster-servers.ts';
 import { getAddress, MachineNetwork } from './machine-network.ts';
 

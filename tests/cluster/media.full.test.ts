@@ -3,14 +3,14 @@
 /** Tests file handling in a cluster. Any node can accept and serve files, and the other nodes take over if one goes down. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import {
   type Json,
   MediaClient,
   type PieceLink,
   createRandomBytes,
-} from '../system/media-client.ts';
+} from '../harness/users/media-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 const MIB = 1024 * 1024;

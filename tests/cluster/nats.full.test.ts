@@ -3,8 +3,8 @@
 /** Users chat on three real nodes whose Links use three real NATS servers, while those servers are killed. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { NatsCluster } from '../../cluster/links/testing/nats-cluster.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';

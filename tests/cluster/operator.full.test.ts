@@ -12,10 +12,10 @@ import { type Client, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 import WebSocket from 'ws';
-import { createUsers } from '../../bench/accounts.ts';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { createUsers } from '../harness/users/accounts.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 

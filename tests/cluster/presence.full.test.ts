@@ -2,8 +2,8 @@
 // @covers api/runtime/presence
 /** Presence between users on different nodes. */
 import { describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import { call } from '../harness/users/accounts.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { TestClient, type ReceivedFrame } from '../../gateways/testing/test-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 

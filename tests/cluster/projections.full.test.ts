@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { call } from '../../bench/accounts.ts';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { call } from '../harness/users/accounts.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 

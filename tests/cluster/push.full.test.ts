@@ -13,8 +13,8 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser } from '../system/rest-user.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SplitTraffic } from '../system/split-traffic.ts';
 import { SeparateNodes } from './separate-nodes.ts';
 

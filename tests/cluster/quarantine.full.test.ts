@@ -13,12 +13,12 @@ import { after, before, describe, it } from 'mocha';
 import { type ConversationId, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { searchIndexed } from '../system/search-indexing.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -61,7 +61,7 @@ describe('an exception in apply on three nodes', () => {
       PARLEY_SHARDS: '2',
       PARLEY_RATE_LIMITS: 'off',
       APPLY_FAULT_FILE: faultFile,
-      NODE_OPTIONS: `--import=${new URL('../system/apply-fault.ts', import.meta.url).href}`,
+      NODE_OPTIONS: `--import=${new URL('../harness/preload/apply-fault.ts', import.meta.url).href}`,
     });
     ann = await new RestUser(cluster.url, 'ann').signUp();
     bob = await new RestUser(cluster.url, 'bob').signUp();

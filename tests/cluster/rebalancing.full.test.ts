@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SHARDS, ThreeBrokers, WAIT_MS, startNodes } from './three-brokers.ts';
 
 const OLD_DATA = "this node's data is from before the cluster was recovered";

@@ -4,10 +4,10 @@
 /** The schedule workers of three nodes compete for the same items. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ScheduleUser } from '../system/schedule-user.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 describe('scheduled messages in a cluster', () => {

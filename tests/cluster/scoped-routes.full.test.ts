@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { call } from '../harness/users/accounts.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 
 describe('a cluster with scoped routes (R191)', () => {

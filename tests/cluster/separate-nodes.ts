@@ -6,7 +6,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Long enough for five nodes to start at once on a busy machine. */
 const START_MS_MAX = 180_000;

@@ -3,7 +3,7 @@
  * down by the last one.
  */
 import { after, before } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 
 const shared = { users: 0, cluster: undefined as Promise<ClusterProcess> | undefined };
 

@@ -11,8 +11,8 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
-import { RestUser } from '../system/rest-user.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { callAdmin, DoctorFixture, WAIT } from './doctor-fixture.ts';
 
 async function readMetric({ url }: ServerUnderTest, name: string): Promise<number> {

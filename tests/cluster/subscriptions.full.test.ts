@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { createParley } from '@parley/server';
 import { after, describe, it } from 'mocha';
-import type { ClusterProcess } from '../../bench/cluster-process.ts';
+import type { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { useSharedCluster } from './shared-cluster.ts';

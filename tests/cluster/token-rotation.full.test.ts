@@ -9,8 +9,8 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
-import { RestUser, type Json } from '../system/rest-user.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { DoctorFixture, WAIT } from './doctor-fixture.ts';
 
 /** Resolves to the next refresh token, or to the error's reason. */

@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ChatTraffic } from './chat-traffic.ts';

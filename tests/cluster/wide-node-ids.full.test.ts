@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { LoadBalancer } from '../../cluster/local/load-balancer.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readCachedMap } from '../../platform/data-directory/map-cache.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { BackedUpCluster, WAIT } from './backed-up-cluster.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 

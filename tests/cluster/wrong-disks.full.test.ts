@@ -6,11 +6,11 @@ import { once } from 'node:events';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ThreeBrokers, WAIT_MS, waitForLeaders } from './three-brokers.ts';
 
 describe('a node with the wrong disk', function () {

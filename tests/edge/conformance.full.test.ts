@@ -9,9 +9,9 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { Example } from '../languages/example.ts';
 import { GENEROUS, listFailures, runConformance } from '../system/conformance-program.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { connect, createEdge, getGrpcAddress, readMetric } from './edge-fixture.ts';
 
 describe('an edge and the example gateway in Go', function () {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 export const PARLEY: string = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

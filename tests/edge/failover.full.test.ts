@@ -2,10 +2,9 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
-import type { ClusterNode } from '../../bench/server-process.ts';
+import { ClusterProcess, type ClusterNode } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 import { connect, createEdge, readMetric } from './edge-fixture.ts';
 
 describe('an edge in front of a cluster', () => {

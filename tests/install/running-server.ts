@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { waitForReadyUrl } from '../../bench/server-process.ts';
+import { waitForReadyUrl } from '../harness/ready-line.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 /** The first start also has to install dependencies and compile. */

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { getBucket } from '../../bench/histogram.ts';
-import { listenForPushes } from '../../bench/push-service.ts';
+import { listenForPushes } from '../harness/peers/push-service.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { withFaultyProxy, type Fault } from './faulty-proxy.ts';
 import { startK6, type K6Process, type K6Result, type Settings } from './k6-process.ts';
 

@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'mocha';
 import { K6_SCRIPTS } from '../../bench/k6-scripts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { withFaultyProxy, type Fault } from './faulty-proxy.ts';
 import { startK6, type K6Process, type K6Result, type Settings } from './k6-process.ts';
 

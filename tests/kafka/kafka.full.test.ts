@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseKafkaUrl } from '../../platform/outbound/kafka-url.ts';
 import { checkKafka } from '../../services/backend/kafka/tcp-producer.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SplitTraffic } from '../system/split-traffic.ts';
 import { KafkaUnderTest } from './kafka-under-test.ts';
 

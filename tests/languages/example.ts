@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MAVEN_ENV } from '../jvm-options.ts';
-import type { ServerUnderTest, ServerUnderTestOptions } from '../system/server-under-test.ts';
+import type { ServerUnderTest, ServerUnderTestOptions } from '../harness/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PASSWORD = 'correct horse';

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../clients/java/HttpProgram.java', import.meta.url));
 const run = promisify(execFile);

@@ -1,7 +1,7 @@
 // @requires jdk maven
 // @covers clients/java clients/kotlin
 import { after, before, describe, it } from 'mocha';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { Example, SHORT_TOKENS } from './example.ts';
 
 const CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:build-classpath';

@@ -1,7 +1,7 @@
 // @requires python
 // @covers clients/python
 import { after, before, describe, it } from 'mocha';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { Example, SHORT_TOKENS } from './example.ts';
 
 describe('the Python client', () => {

@@ -11,7 +11,7 @@ import { UserGroupSchema } from '../../proto/gen/parley/client/v1/user_groups_pb
 import * as types from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Omission } from '../../services/import-export/testing/export-coverage.ts';
 import { findCoverage } from '../../services/import-export/testing/coverage-lookup.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { hashDownload } from './features/files.ts';
 import type { Caller, World } from './world.ts';
 

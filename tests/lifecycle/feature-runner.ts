@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { listDifferences, type Tolerance } from './differences.ts';
 import { FEATURES } from './features.ts';
 import { WAIT, type Feature, type World } from './world.ts';

@@ -20,7 +20,7 @@ import {
 } from '../../platform/postgres/embedded-postgres.ts';
 import { Database, type DatabaseSession } from '../../platform/database/database.ts';
 import type { S3UnderTest } from '../s3/s3-under-test.ts';
-import { sendSignal, ServerUnderTest } from '../system/server-under-test.ts';
+import { sendSignal, ServerUnderTest } from '../harness/server-under-test.ts';
 import { WAIT_MS } from '../upgrade/upgrade-steps.ts';
 import type { Version } from '../upgrade/versions.ts';
 

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { after, afterEach, before, it, type Suite } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { APP_JWT_SETTINGS } from '../system/server-api/app-jwt.ts';
 import { extractRelease } from '../upgrade/versions.ts';
 import { Checkpoints } from './checkpoints.ts';

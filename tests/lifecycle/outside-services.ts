@@ -3,8 +3,8 @@ import { createHmac } from 'node:crypto';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import { listen } from '../../services/push/testing/fake-service.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { Inbox } from '../system/inbox.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
 
 export interface Delivery {
   readonly headers: IncomingHttpHeaders;

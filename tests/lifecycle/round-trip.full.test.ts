@@ -13,7 +13,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
 import { OMISSIONS } from '../../platform/service/export-omissions.ts';
 import type { ReportEntry } from '../../services/import-export/import-report.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 import { listDifferences } from './differences.ts';
 import { ExportedView } from './exported-view.ts';

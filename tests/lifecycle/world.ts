@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import sharp from 'sharp';
 import { PIXEL_GIF } from '../../conformance/cases/emoji.ts';
 import { waitFor, type WaitOptions } from '../../core/testing/wait-for.ts';
-import type { Json } from '../system/rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import type { Tolerance } from './differences.ts';
 import type { Installation } from './installation.ts';
 import type { OutsideServices } from './outside-services.ts';

@@ -12,7 +12,7 @@ import { getEncryptedSize } from '../../clients/sdk/dist/clients/sdk/src/media/f
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { listReleasesSince, RELEASES, type Release } from '../../tools/releases.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { assertNamesLimit, checkRows, MESSAGE_MAXIMUMS } from './maximums.ts';
 import { assertSameContents, CONTENT_SIZES, createBytes, createContent } from './sized-input.ts';
 import { listSizes } from './thresholds.ts';

@@ -13,7 +13,7 @@ import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { assertStartFails } from '../system/lifecycle-checks.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 import { START_MS, WAIT_MS } from './snapshot-fixture.ts';
 

@@ -4,11 +4,11 @@
 /** Tests `parley log move` between the nodes' own logs and a real PostgreSQL while users send messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { call, createUsers, type Account, type ApiResponse } from '../../bench/accounts.ts';
+import { call, createUsers, type Account, type ApiResponse } from '../harness/users/accounts.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
 import { PASSWORD, PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient } from '../system/media-client.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { PostgresUnderTest } from './postgres-under-test.ts';
 
 export const WAIT_MS = 180_000;

@@ -13,7 +13,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { assertStartFails } from '../system/lifecycle-checks.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
 import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 import {

@@ -22,12 +22,12 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
-import { call, type Account } from '../../bench/accounts.ts';
+import { call, type Account } from '../harness/users/accounts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { loadCommands } from '../compat/public-names/cli-names.ts';
-import { Inbox } from '../system/inbox.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { isShell, readManualBlocks, ROOT } from './blocks.ts';
 
 const COMMANDS = readFileSync(new URL('commands.sh', import.meta.url), 'utf8');

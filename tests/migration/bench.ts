@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { round } from '../../bench/fleet.ts';
-import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from './stored-data.ts';
 import type { MigrationReport } from '../../services/recovery/migration/migrate-node.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres } from './external-postgres.ts';
 
 type Measurement = Record<'megabytes' | 'rows' | 'files' | 'seconds' | 'peakRssMb', number>;

@@ -34,8 +34,8 @@ import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.
 import { S3UnderTest } from '../s3/s3-under-test.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
 import { assertStartFails } from '../system/lifecycle-checks.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { countTables, ExternalPostgres, query } from './external-postgres.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -12,8 +12,8 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { assertStartFails } from '../system/lifecycle-checks.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 import { countTables, ExternalPostgres } from './external-postgres.ts';
 

@@ -23,8 +23,8 @@ import { openFileStore } from '../../services/recovery/ownership/open-file-store
 import { writeDatabaseOwner } from '../../services/recovery/inventory/ownership.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { MediaClient, sha256 } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient, sha256 } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres, query } from './external-postgres.ts';
 
 const PLAIN = { mimeType: 'application/octet-stream' };

@@ -1,6 +1,6 @@
 /** Fills a server for the benchmarks that copy all of its data. Every kind of data grows in proportion to `megabytes`. */
 import { randomBytes } from 'node:crypto';
-import { call, createUsers } from '../../bench/accounts.ts';
+import { call, createUsers } from '../harness/users/accounts.ts';
 
 const USERS_PER_MB = 50;
 const FILES_PER_MB = 5;

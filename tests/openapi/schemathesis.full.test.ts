@@ -11,8 +11,8 @@ import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
-import { RestUser } from '../system/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 
 const FOLDER = import.meta.dirname;
 

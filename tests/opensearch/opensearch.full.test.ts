@@ -10,9 +10,9 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { testChannelSearch } from '../system/channel-search.ts';
-import { MediaClient } from '../system/media-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 import { searchIndexed, suspendIndexing } from '../system/search-indexing.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineUnderTest, type Product } from './engine-under-test.ts';
 import { testConnectionCheck, testStore, testZoneBalance } from './store-tests.ts';
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SeparateNodes } from '../cluster/separate-nodes.ts';
-import { MediaClient } from '../system/media-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 import { searchIndexed } from '../system/search-indexing.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineUnderTest } from './engine-under-test.ts';
 
 const SLOW = { timeoutMs: 60_000, intervalMs: 1_000 };

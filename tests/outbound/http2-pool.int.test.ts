@@ -15,7 +15,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { classifyError } from '../../platform/outbound/http-outcome.ts';
 import { PooledHttp } from '../../platform/outbound/pooled-http.ts';
 import { Apns } from '../../services/push/providers/apns.ts';
-import { createCertificate } from '../system/self-signed-certificate.ts';
+import { createCertificate } from '../harness/peers/self-signed-certificate.ts';
 
 const TARGET = { device: 'phone', provider: 'apns', token: 'ab', preview: 'full' } as const;
 const MESSAGE = {

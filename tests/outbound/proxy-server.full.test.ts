@@ -14,11 +14,11 @@ import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { AssistantUser } from '../assistant/assistant-user.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { createZip, ImportJobClient } from '../system/import-job-client.ts';
-import { MediaClient } from '../system/media-client.ts';
-import type { Json } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
+import { createZip, ImportJobClient } from '../harness/users/import-job-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import type { Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
 import { MockSite } from './mock-site.ts';
 import { PROXY_PASSWORD, ProxyUnderTest } from './proxy-under-test.ts';
 

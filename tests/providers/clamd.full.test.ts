@@ -10,9 +10,9 @@ import { after, before, describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
-import { encryptFile } from '../system/encrypted-file.ts';
-import { MediaClient, type Json } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { encryptFile } from '../harness/users/encrypted-file.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { Clamd } from './clamd.ts';
 import { ROOT } from '../manual/blocks.ts';
 

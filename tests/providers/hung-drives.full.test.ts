@@ -9,8 +9,8 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { OWNER_FILE } from '../../services/recovery/backup/contract.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { promisify } from 'node:util';
 import { ROOT } from '../manual/blocks.ts';
 

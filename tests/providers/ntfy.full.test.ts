@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetrics } from '../../bench/fleet.ts';
-import { queryEmbedded } from '../../bench/written-rows.ts';
+import { fetchMetrics } from '../harness/metrics-page.ts';
+import { queryEmbedded } from '../harness/written-rows.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SCHEMA } from '../../services/push/push-schema.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const CONVERSATIONS = 5;
 const WAIT = { timeoutMs: 80_000, intervalMs: 250 };

@@ -6,8 +6,8 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { ServiceChecks } from '../../admin/service-checks.ts';
 import { loadConfig } from '../../platform/config/config.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
-import { Inbox } from '../system/inbox.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
 
 describe('service checks', () => {
   const [provider, inbox] = [new SsoProvider(), new Inbox()];

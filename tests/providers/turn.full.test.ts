@@ -6,7 +6,7 @@ import { ServiceChecks } from '../../admin/service-checks.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { checkTurnServer } from '../../services/team/calls/turn-check.ts';
-import { Coturn } from '../system/coturn.ts';
+import { Coturn } from '../harness/peers/coturn.ts';
 
 describe('the TURN check of parley doctor, over UDP and TCP', () => {
   const coturn = new Coturn();

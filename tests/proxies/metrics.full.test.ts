@@ -16,7 +16,7 @@ import {
   METRICS_ALIASES,
   METRICS_LOOKALIKES,
 } from '../../gateways/testing/metrics-spellings.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const HOST = { host: 'chat.example.org' };

@@ -21,8 +21,8 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { assertDelivered, connectSender, signUpSender } from '../system/file-sender.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { assertDelivered, connectSender, signUpSender } from '../harness/users/file-sender.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const MANUAL = fileURLToPath(new URL('../../docs/install/tls-and-proxies.md', import.meta.url));
 const NAME = 'chat.example.org';

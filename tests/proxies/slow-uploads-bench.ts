@@ -6,12 +6,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { round } from '../../bench/fleet.ts';
-import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { assertDelivered, connectSender, signUpSender } from '../system/file-sender.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
-import { SlowNetwork } from '../system/slow-network.ts';
+import { assertDelivered, connectSender, signUpSender } from '../harness/users/file-sender.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { SlowNetwork } from '../harness/peers/slow-network.ts';
 
 /** An upload that has not arrived after this multiple of its transfer time counts as failed. */
 const TIME_FACTOR_MAX = 1.5;

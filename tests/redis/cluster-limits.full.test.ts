@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { createUsers } from '../../bench/accounts.ts';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { createUsers } from '../harness/users/accounts.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
 

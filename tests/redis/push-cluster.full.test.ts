@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { Database, type Row } from '../../platform/database/database.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { PUSH } from '../../services/push/descriptor.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { BackedUpCluster } from '../cluster/backed-up-cluster.ts';
-import { RestUser, type Json } from '../system/rest-user.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 import { PushRedisCluster } from './push-redis.ts';
 
 const NODES = [1, 2, 3];

@@ -1,7 +1,13 @@
 /** Measures a cluster in three regions with SDK clients, first while it is healthy and then through the loss of region 1. */
 import { createClient, type Client } from '@parley/sdk';
 import { nodeWebSocket } from '@parley/sdk/node';
-import { call, createGroup, createUsers, fetchTexts, type Account } from '../../bench/accounts.ts';
+import {
+  call,
+  createGroup,
+  createUsers,
+  fetchTexts,
+  type Account,
+} from '../harness/users/accounts.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { PATIENT, type RegionCluster } from './region-cluster.ts';

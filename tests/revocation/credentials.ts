@@ -8,7 +8,7 @@ import { createGrpc } from '../../conformance/transports/generated.ts';
 import { createLongPoll } from '../../conformance/transports/long-poll.ts';
 import { createWebSocket } from '../../conformance/transports/websocket.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient, createRandomBytes } from '../system/media-client.ts';
+import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
 import { signAppJwt } from '../system/server-api/app-jwt.ts';
 import { toAdminRoute, type Json } from './deployment.ts';
 import {

@@ -9,10 +9,10 @@ import { toUuid } from '../../platform/database/rows.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { FakeOpenAi } from '../../services/team/assistant/testing/fake-openai.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { APP_JWT_SETTINGS } from '../system/server-api/app-jwt.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
-import { Inbox } from '../system/inbox.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const RETURN_URL = 'http://localhost/sign-in';

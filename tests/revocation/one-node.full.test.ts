@@ -1,6 +1,6 @@
 // @gate
 // @no-rerun
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { describeRevocation } from './revocation-suite.ts';
 
 describeRevocation('when access ends, on one node', 'all', async (env) => {

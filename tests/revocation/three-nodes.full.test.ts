@@ -1,7 +1,7 @@
 // @covers server/accounts services/accounts/identity services/accounts/access
 // @no-rerun
 import { join } from 'node:path';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { describeRevocation } from './revocation-suite.ts';
 
 describeRevocation('when access ends, with the event at another node', 'first', async (env) => {

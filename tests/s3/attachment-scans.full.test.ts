@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { encryptFile } from '../system/encrypted-file.ts';
-import { MediaClient } from '../system/media-client.ts';
+import { encryptFile } from '../harness/users/encrypted-file.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 import { Backend, createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('client-encrypted attachments in a bucket', () => {

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { PART_BYTES } from '../../services/media/ports.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { createRandomBytes, MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('backups of uploaded files in an S3 store', () => {

@@ -10,8 +10,8 @@ import { testBackupStorage } from '../../services/recovery/backup/adapters/backu
 import '../../services/recovery/backup/adapters/s3-storage.ts';
 import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('backups in an S3 store', () => {

@@ -16,10 +16,10 @@ import { checkBucket } from '../../services/media/bucket-check.ts';
 import { parseS3Access } from '../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../platform/outbound/s3-client.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { createZip, ImportJobClient, makeAdmin } from '../system/import-job-client.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { createZip, ImportJobClient, makeAdmin } from '../harness/users/import-job-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('a bucket without fixed keys', function () {

@@ -16,10 +16,10 @@ import {
   ImportJobClient,
   makeAdmin,
   type JobJson,
-} from '../system/import-job-client.ts';
-import { MediaClient, sha256, type Json, type PieceLink } from '../system/media-client.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+} from '../harness/users/import-job-client.ts';
+import { MediaClient, sha256, type Json, type PieceLink } from '../harness/users/media-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion, waitForNewestLevel } from '../upgrade/upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 import { S3UnderTest } from './s3-under-test.ts';

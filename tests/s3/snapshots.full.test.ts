@@ -12,7 +12,7 @@ import {
   isTrimmed,
   loseDisk,
 } from '../log-engines/snapshot-fixture.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('snapshots in an S3 store', () => {

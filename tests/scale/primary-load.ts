@@ -2,13 +2,13 @@
  * Measures what connects and token refreshes cost the PostgreSQL primary of a large cluster. One real node has the
  * large-cluster settings and a real standby. The node restarts before the users reconnect, so its caches are cold.
  */
-import { mapParallel } from '../../bench/accounts.ts';
-import { getProcessTree, readCpuSeconds } from '../../bench/machine.ts';
+import { mapParallel } from '../harness/users/accounts.ts';
+import { getProcessTree, readCpuSeconds } from '../harness/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { buildHorizonFilter } from '../../platform/database/change-horizon.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { WebUser } from './web-user.ts';
 
 export interface PrimaryLoadResult {

@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { callMethod, followedThreads } from '@parley/sdk';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { WebUser, type WebData } from './web-user.ts';
 
 const LOADS =

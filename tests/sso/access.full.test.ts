@@ -3,7 +3,7 @@
 import { after, before, describe } from 'mocha';
 import { describeWalkers } from '../revocation/walker.ts';
 import { SSO_WALKERS } from '../revocation/walkers/sso.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
+import { SsoProvider } from './sso-provider.ts';
 import { Company } from './company.ts';
 import { describeSsoSequences } from './sso-suite.ts';
 

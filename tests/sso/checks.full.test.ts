@@ -22,7 +22,7 @@ import { EXPIRED } from '../../services/push/push-tables.ts';
 import { toCaller, type Node } from '../system/identity-fixture.ts';
 import { CLIENT_ORIGIN, useFreshIdentity } from '../system/identity-setup.ts';
 import { assertRejected } from '../system/rejection.ts';
-import { SsoProvider } from '../system/sso-provider.ts';
+import { SsoProvider } from './sso-provider.ts';
 import { CLIENT_SECRET, RETURN_URL } from './test-provider.ts';
 
 const SECRETS = { state: 'state', nonce: 'nonce', verifier: 'v'.repeat(43) };

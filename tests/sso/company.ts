@@ -9,11 +9,11 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { Api, type Json } from '../revocation/deployment.ts';
 import { newUsername, toSession, type Session } from '../revocation/subject.ts';
-import { Inbox } from '../system/inbox.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { FormBrowser, RETURN_URL, type Employee, type TestProvider } from './test-provider.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

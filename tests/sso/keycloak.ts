@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { JVM_OPTIONS, MAVEN_ENV } from '../jvm-options.ts';
-import { sendSignal } from '../system/server-under-test.ts';
+import { sendSignal } from '../harness/server-under-test.ts';
 import {
   CLIENT_SECRET,
   FormBrowser,

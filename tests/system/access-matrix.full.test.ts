@@ -26,7 +26,7 @@ import { encodeId, newRawId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { AuthService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const GENERATED = new URL('../../proto/gen/parley/client/v1/', import.meta.url);
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

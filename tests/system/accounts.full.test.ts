@@ -20,7 +20,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
 import { AuditWriter } from '../../services/accounts/audit/audit-writer.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { formatKey } from '../../storage-engine/key-file.ts';
 
 const CLI = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -13,10 +13,10 @@ import { RELEASES } from '../../tools/releases.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { BrokerClient } from './applications/broker-client.ts';
-import { createKey, encryptFile } from './encrypted-file.ts';
-import { MediaClient, type Json } from './media-client.ts';
+import { createKey, encryptFile } from '../harness/users/encrypted-file.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface File {
   readonly mediaId: string;

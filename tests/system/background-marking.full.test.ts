@@ -13,7 +13,7 @@ import { CHECKED_VERSIONS, type MarkingState } from '../../platform/system/backg
 import { installNode } from '../install/node-binary.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { findRepeatedSeeds } from './random-seeds.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Both are relative to the size of the live heap. */
 interface Collection {

@@ -1,11 +1,11 @@
 /** The `backup-scale` benchmark: backs up a tenth of the given megabytes, and then the full amount. Prints one line of JSON. */
 import { readFileSync } from 'node:fs';
 import { round } from '../../bench/fleet.ts';
-import { getProcessTree } from '../../bench/machine.ts';
-import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { getProcessTree } from '../harness/machine.ts';
+import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from '../migration/stored-data.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 type Run = Record<'newMb' | 'seconds' | 'peakRssMb', number>;
 

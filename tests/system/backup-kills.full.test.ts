@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
-import { getProcessTree } from '../../bench/machine.ts';
+import { getProcessTree } from '../harness/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
@@ -21,7 +21,7 @@ import {
   createRandom,
   type Load,
 } from './nemesis-run.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('backups taken while users write and processes are killed', function () {
   this.timeout(500_000);

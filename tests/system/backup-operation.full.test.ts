@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { MediaClient, createRandomBytes } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('operating backups', () => {
   const server = new ServerUnderTest();

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MAIN_HEAP_FLAG } from '../../server/threads/heap-flags.ts';
-import type { ServerUnderTest } from './server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

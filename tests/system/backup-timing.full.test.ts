@@ -13,8 +13,8 @@ import { createBackup } from '../../services/recovery/backup/create-backup.ts';
 import { openDestination } from '../../services/recovery/backup/open-backups.ts';
 import { withDatabase } from '../../services/recovery/backup/stored-accounts.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { ScheduleUser } from './schedule-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Scheduled work has a low priority. */
 const PATIENTLY = { timeoutMs: 200_000 };

@@ -6,16 +6,16 @@ import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { findUndeclaredState } from '../../services/recovery/inventory/testing/undeclared-state.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { MediaClient, createRandomBytes, type Json } from './media-client.ts';
+import { MediaClient, createRandomBytes, type Json } from '../harness/users/media-client.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface Message {
   readonly content?: { readonly message?: { readonly text?: { readonly body?: string } } };

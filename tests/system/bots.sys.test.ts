@@ -11,10 +11,10 @@ import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SECRET = 'a secret of the operator';

@@ -22,9 +22,9 @@ import { DECLARATIONS } from '../../services/service-list.ts';
 import { getFindings } from '../cluster/doctor-findings.ts';
 import { ExternalPostgres, query } from '../migration/external-postgres.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
-import { Inbox } from './inbox.ts';
-import { RestUser } from './rest-user.ts';
-import { SsoProvider } from './sso-provider.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const JOBS = DECLARATIONS.flatMap(({ jobs }) => jobs);
@@ -96,7 +96,7 @@ describe('parley doctor', () => {
     await runSql(`create role server login password 'secret'`);
     await runSql('alter database jobs owner to server');
     fixture = await ApplicationsFixture.start({
-      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('./fast-jobs.ts')}`,
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../harness/preload/fast-jobs.ts')}`,
       PARLEY_POSTGRES_URL: superuserUrl.replace(/\/\/[^@]*@/, '//server:secret@'),
       PARLEY_PROJECTIONS: 'on',
       PARLEY_OUTAGE_REFRESH: 'on',

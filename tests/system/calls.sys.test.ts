@@ -5,8 +5,8 @@ import type { CallState } from '@parley/sdk/calls';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { type Json, RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const server = new ServerUnderTest({
   // Nothing connects to the TURN URL.

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { after, before, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { MediaClient, type Json } from './media-client.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
 import { searchIndexed, suspendIndexing } from './search-indexing.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface Hit {
   readonly conversationId: string;

@@ -10,9 +10,9 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
 import { readText } from '../../platform/system/file-text.ts';
-import { type Json, RestUser } from './rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -8,11 +8,11 @@ import { readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { GENEROUS, listFailures, PROGRAM, runConformance } from './conformance-program.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const CASES = new URL('../../conformance/cases.md', import.meta.url);
 const TRANSPORTS = 7;

@@ -13,7 +13,7 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ApplicationsFixture, type TestApplication } from './applications/fixture.ts';
 import { describeCommitPatterns } from './commit-patterns.ts';
-import { TopicReader } from './topic-reader.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const topic = 'message-events';

@@ -9,14 +9,14 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
-import { getProcessTree } from '../../bench/machine.ts';
+import { call } from '../harness/users/accounts.ts';
+import { getProcessTree } from '../harness/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readPostmaster } from '../../platform/postgres/postmaster.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
 import { runUntilExit } from './lifecycle-checks.ts';
-import { isAlive, ServerUnderTest } from './server-under-test.ts';
+import { isAlive, ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Runs a command as if in another container, where it cannot see this container's processes. */
 const ELSEWHERE = ['unshare', '--pid', '--ipc', '--fork', '--kill-child', '--mount-proc'];

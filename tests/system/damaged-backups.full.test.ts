@@ -12,8 +12,8 @@ import type { Backup } from '../../services/recovery/backup/contract.ts';
 import type { RestoreResult } from '../../services/recovery/backup/restore.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { createRandomBytes, MediaClient } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a restore from a damaged destination', () => {
   const server = new ServerUnderTest();

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { USER_IDS_MAX } from '../../core/field-limits.ts';
 import { useSharedServer } from './conformance/shared-server.ts';
-import { RestUser } from './rest-user.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
 
 describe('a direct conversation without messages', () => {
   const server = useSharedServer();

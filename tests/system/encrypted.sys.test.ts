@@ -10,11 +10,11 @@ import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
 import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { createUser } from './conformance/accounts.ts';
-import { MediaClient, createRandomBytes, type Json } from './media-client.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { MediaClient, createRandomBytes, type Json } from '../harness/users/media-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** The interface that the client uses to decrypt rows. */
 type EncryptionPort = ReturnType<EndToEnd['connect']>;

@@ -3,7 +3,7 @@
 /** Tests topics on a server that is killed repeatedly. The Kafka tests do the same with Kafka attached. */
 import { after, before, describe, it } from 'mocha';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from './events-kills.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('topics of a server that is killed under load', () => {
   const server = new ServerUnderTest({ env: KILL_TEST_SETTINGS });

@@ -15,9 +15,14 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
-import { addWebhook, createServiceToken, TopicReader, type Event } from './topic-reader.ts';
-import { RestUser } from './rest-user.ts';
-import type { ServerUnderTest } from './server-under-test.ts';
+import {
+  addWebhook,
+  createServiceToken,
+  TopicReader,
+  type Event,
+} from '../harness/users/topic-reader.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 
 export type ReceivedEvent = Pick<Event, 'eventId' | 'type' | 'key' | 'data'>;
 

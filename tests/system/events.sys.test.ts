@@ -8,9 +8,9 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { createServiceToken, TopicReader, type Event } from './topic-reader.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { createServiceToken, TopicReader, type Event } from '../harness/users/topic-reader.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('topics for other services', () => {
   const server = new ServerUnderTest({ env: { PARLEY_REQUEST_RATE: '1000000' } });

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { after, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import type { Report } from '../../conformance/report.ts';
 import { createNodeCertificates } from '../../cluster/links/node-certificates.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -20,8 +20,8 @@ import { openArchive } from '../../services/import-export/archive.ts';
 import { runProgram } from '../run-program.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { createUser } from './conformance/accounts.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a server', () => {
   const server = new ServerUnderTest({

@@ -6,12 +6,12 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseLocation } from '../../gateways/live/gateway-location.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const QUOTA = 120;
 const CONNECTIONS_MAX = 6;

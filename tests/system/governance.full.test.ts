@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse';

@@ -18,7 +18,7 @@ import {
 } from '../compat/sdk-device.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
 import { SECRET, writeMattermostExport, writeSlackExport } from './group-dm-exports.ts';
-import { type Json, RestUser } from './rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

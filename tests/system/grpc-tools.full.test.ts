@@ -21,7 +21,7 @@ import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { createUsers } from './conformance/accounts.ts';
 import { goOnline } from './conformance/transports.ts';
 import { createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const BUF = join(import.meta.dirname, '../../node_modules/.bin/buf');
 const BROKER = 'parley.broker.v1.BrokerService';

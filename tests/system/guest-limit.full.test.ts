@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, describe, it } from 'mocha';
-import { type Json, RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('guests from one address', () => {
   const server = new ServerUnderTest({

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser, createUsers, type Account } from './conformance/accounts.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const USERS_MAX = 15_000;
 

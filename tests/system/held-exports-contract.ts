@@ -8,7 +8,7 @@ import { before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
 import type { ApplicationsFixture } from './applications/fixture.ts';
-import { MediaClient, type Json } from './media-client.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
 
 type Entries = ReadonlyMap<string, string>;
 

@@ -13,9 +13,9 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../services/import-export/archive.ts';
 import { readLines, readText } from '../../platform/system/file-text.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import type { Json } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import type { Json } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';

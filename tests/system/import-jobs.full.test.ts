@@ -13,9 +13,14 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { Database } from '../../platform/database/database.ts';
-import { countImported, createZip, ImportJobClient, makeAdmin } from './import-job-client.ts';
-import { RestUser, type Json } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import {
+  countImported,
+  createZip,
+  ImportJobClient,
+  makeAdmin,
+} from '../harness/users/import-job-client.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const START_S = 1_600_000_000;
 const MESSAGES = 1500;

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { ROOT } from '../manual/blocks.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
-import { createServiceToken, TopicReader } from './topic-reader.ts';
+import { createServiceToken, TopicReader } from '../harness/users/topic-reader.ts';
 
 const TOPICS = ['conversation-events', 'group-events', 'group-member-events', 'message-events'];
 const HOUR_MS = 3_600_000;

@@ -9,9 +9,9 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { THREAD_REPLIES_MAX } from '../../broker/conversation/thread-state.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import { RestUser, type Json } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface Message {
   readonly sequence: number;

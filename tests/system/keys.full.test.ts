@@ -8,7 +8,7 @@ import { fetchJson } from '../../conformance/transports/http-json.ts';
 import { AccountPool, type Account } from '../../conformance/account-pool.ts';
 import { TestClient } from '../../conformance/test-client.ts';
 import { KeysService } from '../../proto/gen/parley/client/v1/keys_pb.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const { put, get, claim, putVault, getVault } = KeysService.method;
 const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

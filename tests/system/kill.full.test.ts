@@ -3,7 +3,7 @@
 import { after, before, describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { assertGuarantees, NEMESIS_ENV, runNemesis, createRandom } from './nemesis-run.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a server that dies under load (R016, R034, R138, R144, R210, R224; cases 5, 6, 12, 25)', () => {
   let server: ServerUnderTest;

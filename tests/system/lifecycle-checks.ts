@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import type { ServerUnderTest } from './server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 const END_DEADLINE_MS = 30_000;

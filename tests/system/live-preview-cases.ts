@@ -5,7 +5,7 @@ import { afterEach, it } from 'mocha';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { ApplicationsFixture, TestUser } from './applications/fixture.ts';
-import { openReader } from './preview-reader.ts';
+import { openReader } from '../harness/users/preview-reader.ts';
 import { Backend } from './server-api/backend.ts';
 
 interface World extends Record<'ana' | 'bob' | 'bot', TestUser> {

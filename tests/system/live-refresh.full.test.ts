@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { createClient } from '@parley/sdk';
 import { createAuth, type Auth } from '@parley/sdk/auth';
-import { call, createGroup } from '../../bench/accounts.ts';
+import { call, createGroup } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { createUser, PASSWORD } from './conformance/accounts.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a connected client whose token expires', () => {
   const server = new ServerUnderTest({ env: { PARLEY_ACCESS_TOKEN_TTL_MS: '4000' } });

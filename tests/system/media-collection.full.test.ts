@@ -28,7 +28,7 @@ import { SignedLinks } from '../../services/media/signed-links.ts';
 import { acceptLosses, recordLoss } from '../../services/recovery/inventory/losses.ts';
 import { HoldManager } from '../../services/accounts/privacy/hold-manager.ts';
 import { useFreshIdentity } from './identity-setup.ts';
-import { sha256 } from './media-client.ts';
+import { sha256 } from '../harness/users/media-client.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

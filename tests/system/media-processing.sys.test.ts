@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { EXIF_POSITION, heicWithGps } from '../../core/testing/geotagged.ts';
-import { MediaClient, type Json } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Returns a photo with GPS metadata. */
 function createPhoto(): Promise<Buffer> {

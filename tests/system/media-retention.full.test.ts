@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
-import { MediaClient } from './media-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 
 const POSTPONE = `update media_uses set check_at = now() + interval '7 days'`;
 

@@ -9,8 +9,8 @@ import {
   createRandomBytes,
   type Json,
   type OpenUpload,
-} from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+} from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { testUploadPieces } from './upload-pieces-contract.ts';
 import { describeThumbnails } from './thumbnail-cases.ts';
 

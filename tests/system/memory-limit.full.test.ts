@@ -10,9 +10,14 @@ import { listChildProcesses } from '../../core/testing/child-processes.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MIB } from '../../core/units.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { createZip, ImportJobClient, makeAdmin, type JobJson } from './import-job-client.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import {
+  createZip,
+  ImportJobClient,
+  makeAdmin,
+  type JobJson,
+} from '../harness/users/import-job-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a server with a memory limit', function () {
   this.timeout(600_000);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { call, createGroup, createUsers, type Account } from '../../bench/accounts.ts';
+import { call, createGroup, createUsers, type Account } from '../harness/users/accounts.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -16,7 +16,7 @@ import type { ScriptedDevice } from '../sim/scripted-device.ts';
 import { toSeenRow, asString } from '../sim/wire.ts';
 import type { CutReport, Interposer } from './power-cut.ts';
 import { createRealDevice } from './real-device.ts';
-import type { ServerUnderTest } from './server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 
 export interface NemesisOptions {
   /** A restarted server may have a different URL. */

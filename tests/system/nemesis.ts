@@ -9,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { ClusterProcess } from '../harness/cluster-process.ts';
 import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { injectFault, waitForCatchUp } from '../cluster/cluster-faults.ts';
 import { LargeClusterServers } from '../cluster/large-cluster-servers.ts';
@@ -25,7 +25,7 @@ import {
   type NemesisReport,
   type Served,
 } from './nemesis-run.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);

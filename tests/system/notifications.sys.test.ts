@@ -7,8 +7,8 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser, type Json } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const SETTINGS = '/v1/notification-settings';
 const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });

@@ -8,9 +8,9 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import { MediaClient } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /**

@@ -11,7 +11,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
 import { createUser } from './conformance/accounts.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const FILES_MAX = 256;
 

@@ -20,7 +20,7 @@ import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
 import { addDevice, createUser } from './conformance/accounts.ts';
 import { createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const IN_FLIGHT_MAX = 8;
 

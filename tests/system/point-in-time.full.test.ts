@@ -10,10 +10,10 @@ import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { BackupRunner, waitForExit } from './backup-runner.ts';
-import { createRandomBytes, type Json, MediaClient } from './media-client.ts';
-import { ScheduleUser } from './schedule-user.ts';
+import { createRandomBytes, type Json, MediaClient } from '../harness/users/media-client.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** More than the 32 sends that the log remembers for each outbox. */
 const SENT_BEFORE = 35;

@@ -14,9 +14,9 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
 import { readText } from '../../platform/system/file-text.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import type { Json } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import type { Json } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';

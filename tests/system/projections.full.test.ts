@@ -5,14 +5,14 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { previewSql } from '../../services/indexes/projections/table-definitions.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
-import { type Json, RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'a long password';

@@ -22,7 +22,7 @@ import { loadSync } from '@grpc/proto-loader';
 import { after, before, describe, it } from 'mocha';
 import { getReasonRule, type Reason } from '../../core/errors.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { createUsers } from './conformance/accounts.ts';
 import { useDedicatedServer } from './conformance/shared-server.ts';
 

@@ -8,8 +8,8 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const MEMBERS = 50;
 const ONLINE = 30;

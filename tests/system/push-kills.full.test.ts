@@ -12,8 +12,8 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser, type Json } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PAIRS = 8;
 const KILLS = IS_SOAK ? 8 : 2;

@@ -6,7 +6,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
-import { createCertificate } from './self-signed-certificate.ts';
+import { createCertificate } from '../harness/peers/self-signed-certificate.ts';
 import type { PushMessage, PushTarget } from '../../services/push/contract.ts';
 import { TEST_MESSAGE } from '../../services/push/notice-text.ts';
 import { Apns, type ApnsKeys } from '../../services/push/providers/apns.ts';

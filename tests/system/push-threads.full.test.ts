@@ -6,8 +6,8 @@ import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
-import { queryEmbedded } from '../../bench/written-rows.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
+import { queryEmbedded } from '../harness/written-rows.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeApns } from '../../services/push/testing/fake-apns.ts';
 import { FakeFcm } from '../../services/push/testing/fake-fcm.ts';
@@ -15,8 +15,8 @@ import { createCertificate } from '../outbound/mock-site.ts';
 import { ProxyUnderTest } from '../outbound/proxy-under-test.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { PUSH_TRAFFIC_ENV, PushTraffic } from './push-traffic.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const WAIT = { timeoutMs: 90_000, intervalMs: 250 };
 /** Each push thread throws when a file with its name appears. */

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { call, createUsers, type Account, type ApiResponse } from '../../bench/accounts.ts';
+import { call, createUsers, type Account, type ApiResponse } from '../harness/users/accounts.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';

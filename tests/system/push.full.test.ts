@@ -8,8 +8,8 @@ import { promisify } from 'node:util';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush, type AcceptedPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser, type Json } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const run = promisify(execFile);

@@ -10,8 +10,8 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const WAIT = { timeoutMs: 60_000, intervalMs: 100 };
 
@@ -44,7 +44,7 @@ describe('an exception in apply on a single node', () => {
   before(async () => {
     await server.start({
       APPLY_FAULT_FILE: faultFile,
-      NODE_OPTIONS: `--import=${new URL('apply-fault.ts', import.meta.url).href}`,
+      NODE_OPTIONS: `--import=${new URL('../harness/preload/apply-fault.ts', import.meta.url).href}`,
     });
     ann = await new RestUser(server.url, 'ann').signUp();
     bob = await new RestUser(server.url, 'bob').signUp();

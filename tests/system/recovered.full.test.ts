@@ -10,7 +10,7 @@ import { type Client, createClient, memoryStore, type StorePort, type Timeline }
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { unpack } from '../compat/unpack.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('a poll from a released version', () => {
   const server = new ServerUnderTest();

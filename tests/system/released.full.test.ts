@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import {
@@ -27,7 +27,7 @@ import {
 } from '../compat/sdk-device.ts';
 import { unpack } from '../compat/unpack.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const COMPAT = fileURLToPath(new URL('../compat', import.meta.url));
 const TAKEN_OVER = /converting a state store from an older version/g;

@@ -13,8 +13,8 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/emb
 import { isPostgresOn, readPostmaster } from '../../platform/postgres/postmaster.ts';
 import { readProcessState } from '../../platform/data-directory/process-state.ts';
 import { BackupRunner, waitForExit, type CliResult } from './backup-runner.ts';
-import { createRandomBytes, type Json, MediaClient } from './media-client.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { createRandomBytes, type Json, MediaClient } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = join(import.meta.dirname, '../../tools/parley.ts');
 const IN_TERMINAL =

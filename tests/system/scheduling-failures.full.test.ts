@@ -16,8 +16,8 @@ import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
-import { MediaClient } from './media-client.ts';
-import { ScheduleUser } from './schedule-user.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
 import type { Backend } from './server-api/backend.ts';
 
 const LATER_MS = Date.now() + 86_400_000;

@@ -14,8 +14,8 @@ import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { ScheduleUser } from './schedule-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const server = new ServerUnderTest();
 const LATER_MS = Date.now() + 86_400_000;

@@ -15,7 +15,7 @@ import {
   mediaFiles,
 } from '@parley/sdk/media';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const MIB = 1024 * 1024;
 

@@ -13,7 +13,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { RELEASES } from '../../tools/releases.ts';
 import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TSC = join(ROOT, 'node_modules/typescript/bin/tsc');

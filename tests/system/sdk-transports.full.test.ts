@@ -6,8 +6,8 @@ import { after, before, describe, it } from 'mocha';
 import { type Client, createClient } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type RequestTransport, FaultyProxy } from './faulty-proxy.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { type RequestTransport, FaultyProxy } from '../harness/peers/faulty-proxy.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 /** Keep rounds small, because a timeline holds at most 200 rows. */
 const ROUND = 24;

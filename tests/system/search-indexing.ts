@@ -1,7 +1,7 @@
 /** Controls the indexer of a real server. A search result alone does not show that a message is indexed. */
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 

@@ -3,17 +3,17 @@
 /** Tests searches of messages that are not indexed yet, on a real server. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { MediaClient } from './media-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
 import {
   searchIndexed,
   suspendIndexing,
   waitForIndexing,
   withIndexingPaused,
 } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 describe('searching messages that are not indexed yet', () => {
   const server = new ServerUnderTest();

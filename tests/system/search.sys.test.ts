@@ -15,10 +15,10 @@ import { PartBuilder, type ConversationState } from '../../services/indexes/sear
 import { MIGRATIONS, SCHEMA } from '../../services/indexes/search/search-schema.ts';
 import { SearchTables } from '../../services/indexes/search/search-tables.ts';
 import { TokenHashes } from '../../services/indexes/search/token-hashes.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { IdentityFixture } from './identity-fixture.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { ApplicationsFixture } from './applications/fixture.ts';
 import { writeSlackExport } from './group-dm-exports.ts';
-import { type Json, RestUser } from './rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type Json, RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const FORM = { username: 'ana', password: 'a long password', name: 'Acme', signup: 'open' };
 

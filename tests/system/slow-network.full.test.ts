@@ -7,9 +7,9 @@ import { mediaFiles } from '@parley/sdk/media';
 import { after, before, describe, it } from 'mocha';
 import WebSocket from 'ws';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
-import { SlowNetwork } from './slow-network.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { SlowNetwork } from '../harness/peers/slow-network.ts';
 
 const TRANSPORTS = ['websocket', 'connect', 'long-poll'] as const;
 /** 24 kB. */

@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { ServerUnderTest } from './server-under-test.ts';
-import { RestUser, type Json } from './rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

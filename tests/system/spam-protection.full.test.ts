@@ -12,7 +12,7 @@ import {
 import { Database } from '../../platform/database/database.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
-import type { Json } from './rest-user.ts';
+import type { Json } from '../harness/users/rest-user.ts';
 import { buildMessage, SpamFixture, SpamUser } from './spam-fixture.ts';
 
 const CONTACTS = /mention 25 new people per day. Try again in 24 hours/;

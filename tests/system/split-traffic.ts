@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type Json, RestUser } from './rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 
 const PAUSE_MS = 100;
 

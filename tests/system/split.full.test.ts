@@ -7,9 +7,9 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { ChatTraffic } from '../cluster/chat-traffic.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SplitTraffic } from './split-traffic.ts';
-import { createServiceToken, TopicReader } from './topic-reader.ts';
+import { createServiceToken, TopicReader } from '../harness/users/topic-reader.ts';
 
 const TOPIC = 'message-events';
 const WAIT_MS = 120_000;

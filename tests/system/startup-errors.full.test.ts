@@ -28,12 +28,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { call } from '../../bench/accounts.ts';
+import { call } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { formatKey, KEY_BYTES } from '../../storage-engine/key-file.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
 import { assertStartFails, runUntilExit, occupyPort } from './lifecycle-checks.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

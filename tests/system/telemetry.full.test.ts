@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { FakeOtlpReceiver } from './fake-otlp-receiver.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { FakeOtlpReceiver } from '../harness/peers/fake-otlp-receiver.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const TRACE_ID = '0af7651916cd43dd8448eb211c80319c';
 const PARENT = 'b7ad6b7169203331';

@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });
 const [service, sentinels] = [new FakeWebPush(), new FakeWebPush()];

@@ -8,9 +8,9 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as threadsPb from '../../proto/gen/parley/client/v1/threads_pb.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
-import { RestUser, type Json } from './rest-user.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 import { searchIndexed } from './search-indexing.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
 /** The first message of a group. */

@@ -12,7 +12,7 @@ import { openArchive } from '../../services/import-export/archive.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
 import { loadCurrentSdk, type Sdk } from '../compat/sdk-device.ts';
 import { BackupRunner } from './backup-runner.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 type SdkWithMedia = Sdk & typeof currentMedia;
 

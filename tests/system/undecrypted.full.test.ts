@@ -14,7 +14,7 @@ import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
 import { nodeWebSocket } from '@parley/sdk/node';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface Device {
   readonly client: Client;

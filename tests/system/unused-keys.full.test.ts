@@ -10,7 +10,7 @@ import { lazyEndToEnd } from '@parley/sdk/lazy-e2ee';
 import { nodeWebSocket } from '@parley/sdk/node';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 interface Device {
   readonly client: Client;

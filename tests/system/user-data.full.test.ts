@@ -21,7 +21,7 @@ import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const ACCOUNT = { username: 'ana', password: 'correct horse battery' };
 const server = new ServerUnderTest();

@@ -16,14 +16,14 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { getCodec } from '../../proto/codec.ts';
 import * as brokerPb from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { CuttableProxy } from '../../cluster/links/testing/cuttable-proxy.ts';
-import { CLEAN_ENV } from '../clean-env.ts';
+import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
 import { PASSWORD, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
-import { type Json, RestUser } from './rest-user.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { Backend, createServiceToken } from './server-api/backend.ts';
-import { ServerUnderTest } from './server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { Employee } from '../sso/test-provider.ts';
-import { SsoProvider } from './sso-provider.ts';
+import { SsoProvider } from '../sso/sso-provider.ts';
 
 type Person = Pick<RestUser, 'userId'>;
 

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { describe, it } from 'mocha';
 import { RELEASES } from '../../tools/releases.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { buildSettings, runDataset, startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

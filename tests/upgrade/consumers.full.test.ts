@@ -5,7 +5,7 @@ import { createParley } from '@parley/server';
 import { after, describe, it } from 'mocha';
 import { getRelease } from '../../tools/releases.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
-import { createServiceToken, TopicReader } from '../system/topic-reader.ts';
+import { createServiceToken, TopicReader } from '../harness/users/topic-reader.ts';
 import { RollingCluster } from './rolling-cluster.ts';
 import { startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';

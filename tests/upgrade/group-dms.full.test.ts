@@ -10,8 +10,8 @@ import { promisify } from 'node:util';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SECRET, writeMattermostExport, writeSlackExport } from '../system/group-dm-exports.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

@@ -6,7 +6,7 @@ import { decodeUuid, getSlot, groupConversationRaw, parseId } from '../../core/i
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import type { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { RestUser, type Json } from '../system/rest-user.ts';
+import { RestUser, type Json } from '../harness/users/rest-user.ts';
 
 const WAIT = { timeoutMs: 60_000 };
 

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

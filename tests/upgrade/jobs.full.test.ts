@@ -24,11 +24,11 @@ import {
   createZip,
   ImportJobClient,
   makeAdmin,
-} from '../system/import-job-client.ts';
-import { MediaClient } from '../system/media-client.ts';
-import { RestUser } from '../system/rest-user.ts';
-import { ScheduleUser } from '../system/schedule-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+} from '../harness/users/import-job-client.ts';
+import { MediaClient } from '../harness/users/media-client.ts';
+import { RestUser } from '../harness/users/rest-user.ts';
+import { ScheduleUser } from '../harness/users/schedule-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
-import { createZip } from '../system/import-job-client.ts';
+import { createZip } from '../harness/users/import-job-client.ts';
 import {
   addNewMessages,
   change,
@@ -17,8 +17,8 @@ import {
   exportWorkspace,
   type Workspace,
 } from '../system/later-imports/workspace.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { EARLIER_RELEASES, type Release } from '../../tools/releases.ts';
 import { unpack } from '../compat/unpack.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { testOneNodeUpgrade } from './one-node.ts';
 import { HOLD, assertStartFails, buildSettings, canHoldUpgrade } from './upgrade-steps.ts';
 import { CURRENT_VERSION } from './versions.ts';

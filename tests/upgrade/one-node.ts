@@ -7,7 +7,7 @@ import { deriveSeed } from '../../core/testing/test-seed.ts';
 import type { Release } from '../../tools/releases.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import {
   SEND_INTERVAL_MS,
   HOLD,

@@ -4,7 +4,7 @@
 /** A cluster in large-cluster mode in which gateways and stores of two versions serve each other. */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
-import { createUsers } from '../../bench/accounts.ts';
+import { createUsers } from '../harness/users/accounts.ts';
 import { getRelease } from '../../tools/releases.ts';
 import { checkPresenceAndLists, PROBE_USERS } from './presence-probe.ts';
 import { RollingCluster } from './rolling-cluster.ts';

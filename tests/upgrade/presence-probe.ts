@@ -1,11 +1,11 @@
 /** Checks presence and conversation lists between the gateways and stores of two versions. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { Account } from '../../bench/accounts.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import type { Account } from '../harness/users/accounts.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { WAIT_MS } from './upgrade-steps.ts';
 
 /** User IDs are random, so it takes several users to reach the stores of both versions. */

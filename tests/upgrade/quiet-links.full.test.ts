@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { call, createUsers, mapParallel, type Account } from '../../bench/accounts.ts';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { call, createUsers, mapParallel, type Account } from '../harness/users/accounts.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { findDistantPeers } from '../../cluster/membership/distant-peers.ts';
 import { POLL_MS } from '../../cluster/membership/gateway-directory.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
@@ -18,7 +18,7 @@ import { readCachedMap } from '../../platform/data-directory/map-cache.ts';
 import { getRelease } from '../../tools/releases.ts';
 import { WebUser } from '../scale/web-user.ts';
 import { createRandom, startLoad, type Load } from '../system/nemesis-run.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { checkPresenceAndLists, connect } from './presence-probe.ts';
 import { RollingCluster } from './rolling-cluster.ts';
 import {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fetchMetric } from '../../bench/fleet.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -11,7 +11,7 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/emb
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { createRandom } from '../system/nemesis-run.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { buildSettings, startVersion, WAIT_MS } from './upgrade-steps.ts';
 import type { Version } from './versions.ts';
 

@@ -1,6 +1,6 @@
 /** Checks that search keeps working on both old and new nodes while the index format is being migrated. */
 import assert from 'node:assert/strict';
-import { call, createUsers } from '../../bench/accounts.ts';
+import { call, createUsers } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { WAIT_MS } from './upgrade-steps.ts';
 

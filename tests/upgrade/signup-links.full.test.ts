@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, describe, it } from 'mocha';
-import { Inbox } from '../system/inbox.ts';
-import { type Json, RestUser } from '../system/rest-user.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { Inbox } from '../harness/peers/inbox.ts';
+import { type Json, RestUser } from '../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

@@ -5,7 +5,7 @@ import { deriveSeed } from '../../core/testing/test-seed.ts';
 import type { Release } from '../../tools/releases.ts';
 import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
 import { searchIndexed } from '../system/search-indexing.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { RollingCluster } from './rolling-cluster.ts';
 import { PART_OF_WORD, SearchProbe, WORD } from './search-probe.ts';
 import {

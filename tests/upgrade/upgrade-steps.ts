@@ -6,14 +6,14 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { call } from '../../bench/accounts.ts';
-import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { call } from '../harness/users/accounts.ts';
+import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Release } from '../../tools/releases.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import { NEMESIS_ENV, assertGuarantees, type Load } from '../system/nemesis-run.ts';
-import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { Version } from './versions.ts';
 
 export const HOLD = { PARLEY_UPGRADE: 'hold' } as const;

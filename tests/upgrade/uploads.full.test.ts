@@ -14,8 +14,8 @@ import {
   connectSender,
   type SdkModules,
   signUpSender,
-} from '../system/file-sender.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+} from '../harness/users/file-sender.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 

@@ -13,9 +13,9 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseLocation } from '../../gateways/live/gateway-location.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser } from '../system/conformance/accounts.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { setUpTls } from '../../bench/tls.ts';
-import { fetchUws, findGlibcLoader } from '../../bench/uws-library.ts';
+import { fetchUws, findGlibcLoader } from '../harness/uws-library.ts';
 import { fetchUwsDirectory } from './uws-directory.ts';
 import { addUws } from '../../tools/release/uws.ts';
 

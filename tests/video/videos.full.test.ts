@@ -17,8 +17,8 @@ import {
   pngChunk,
 } from '../../core/testing/geotagged.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient, type Json } from '../system/media-client.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { MediaClient, type Json } from '../harness/users/media-client.ts';
+import { ServerUnderTest } from '../harness/server-under-test.ts';
 
 const generateMedia = (...args: string[]): Buffer =>
   spawnSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', ...args, 'pipe:1'], { maxBuffer: 1e8 }).stdout;

@@ -15,7 +15,7 @@ import type {
   GuideUser,
 } from '../../../tests/browser/mobile/guide-server-interface.ts';
 import { connectPhones, stopNetwork } from '../../../tests/browser/mobile/phone-network.ts';
-import type { FaultyProxy } from '../../../tests/system/faulty-proxy.ts';
+import type { FaultyProxy } from '../../../tests/harness/peers/faulty-proxy.ts';
 import { tapNotification } from './mocks/expo-notifications.ts';
 import { loadModule, Phone } from './phone.ts';
 import { outline, readField, see, tap, type, until } from './screen.ts';

@@ -14,7 +14,7 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { createElement as h, StrictMode, type ReactNode } from 'react';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { ServerUnderTest } from '../../system/server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { SimulatedPage } from './simulated-page.ts';
 
 const MESSAGE = 'article, [role=article]';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { TOTP } from 'otpauth';
 import { FormBrowser } from '../../sso/test-provider.ts';
-import { Inbox } from '../../system/inbox.ts';
-import { SsoProvider } from '../../system/sso-provider.ts';
+import { Inbox } from '../../harness/peers/inbox.ts';
+import { SsoProvider } from '../../sso/sso-provider.ts';
 
 export class CompanyServices {
   readonly inbox: Inbox = new Inbox();

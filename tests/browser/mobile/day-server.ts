@@ -8,7 +8,7 @@ import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 import type { Browser, Page } from 'playwright-core';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import type { FaultyProxy } from '../../system/faulty-proxy.ts';
+import type { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 import { type Caller, logIn } from '../api.ts';
 import { RunningServer, type ServerEnv } from '../running-server.ts';
 import * as web from '../user-actions.ts';

@@ -1,5 +1,5 @@
 /** The servers that a simulated phone can reach. The mobile app's Jest harness loads this file outside its sandbox. */
-import { FaultyProxy } from '../../system/faulty-proxy.ts';
+import { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 
 export const nodeGlobals: Pick<typeof globalThis, 'Blob' | 'fetch' | 'WebSocket'> = {
   Blob,

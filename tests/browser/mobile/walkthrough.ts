@@ -10,7 +10,7 @@ import { TOTP } from 'otpauth';
 import type { Browser } from 'playwright-core';
 import { readMessages } from '../../../clients/i18n/read-messages.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { FaultyProxy } from '../../system/faulty-proxy.ts';
+import { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 import { type Caller, call, logIn, sendMessage, sendTexts } from '../api.ts';
 import { openBrowser } from '../browser.ts';
 import { RunningServer } from '../running-server.ts';

@@ -17,7 +17,7 @@ import {
   ServerService,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ROOT } from '../../manual/blocks.ts';
-import { createKey, encryptFile } from '../../system/encrypted-file.ts';
+import { createKey, encryptFile } from '../../harness/users/encrypted-file.ts';
 import type { Backend } from '../../system/server-api/backend.ts';
 import { type Command, type DriverEvent, type RunningCommand } from './driver-process.ts';
 import type { Libraries, Subject } from './library-fixture.ts';

@@ -7,7 +7,7 @@ import type { Release } from '../../../tools/releases.ts';
 import type { Call } from '../../limits/backend-sweeps.ts';
 import { ApplicationsFixture } from '../../system/applications/fixture.ts';
 import type { Backend } from '../../system/server-api/backend.ts';
-import type { ServerUnderTest } from '../../system/server-under-test.ts';
+import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { type Command, DriverProcess, type RunningCommand } from './driver-process.ts';
 import { installLibraries, type Library } from './installations.ts';
 import { ScriptedProxy } from './scripted-proxy.ts';

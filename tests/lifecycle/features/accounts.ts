@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { TOTP } from 'otpauth';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import type { Json } from '../../system/rest-user.ts';
+import type { Json } from '../../harness/users/rest-user.ts';
 import { ANONYMOUS, PASSWORD, WAIT, type Feature, type User, type World } from '../world.ts';
 
 export const profiles: Feature<string[]> = {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createJwtSettings, signAppJwt } from '../../system/server-api/app-jwt.ts';
-import type { EventPage } from '../../system/topic-reader.ts';
+import type { EventPage } from '../../harness/users/topic-reader.ts';
 import {
   ANONYMOUS,
   WAIT,

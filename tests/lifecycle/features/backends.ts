@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { signAppJwt } from '../../system/server-api/app-jwt.ts';
-import type { Event, EventPage } from '../../system/topic-reader.ts';
+import type { Event, EventPage } from '../../harness/users/topic-reader.ts';
 import {
   ANONYMOUS,
   TRACKED_WORD,

@@ -9,7 +9,7 @@ import {
   SdkDevice,
   type DeviceState,
 } from '../../compat/sdk-device.ts';
-import type { Json } from '../../system/rest-user.ts';
+import type { Json } from '../../harness/users/rest-user.ts';
 import { searchIndexed } from '../../system/search-indexing.ts';
 import { ANONYMOUS, TRACKED_WORD, WAIT, type Commit, type Feature, type User } from '../world.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import sharp from 'sharp';
 import { PIXEL_GIF } from '../../../conformance/cases/emoji.ts';
-import { MediaClient } from '../../system/media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 import { LOST } from '../differences.ts';
 import { ANONYMOUS, type Caller, type Feature, type User, type World } from '../world.ts';
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { Apns } from '../../../services/push/providers/apns.ts';
 import { FakeApns } from '../../../services/push/testing/fake-apns.ts';
-import { createCertificate } from '../../system/self-signed-certificate.ts';
+import { createCertificate } from '../../harness/peers/self-signed-certificate.ts';
 import type { Driver, Scenario } from '../failure-contract.ts';
 import { drivePush } from './push-outbox.ts';
 

@@ -2,7 +2,7 @@
 import { HISTORY_KINDS } from '../../../services/import-export/read-history.ts';
 import { Migration } from '../../system/later-imports/migration.ts';
 import { addNewMessages, change } from '../../system/later-imports/workspace.ts';
-import type { ServerUnderTest } from '../../system/server-under-test.ts';
+import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { toEffect, type Walker } from '../walker.ts';
 
 const ROWS = {

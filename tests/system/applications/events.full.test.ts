@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'mocha';
 import { newId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { Backend } from '../server-api/backend.ts';
-import { TopicReader, type Event } from '../topic-reader.ts';
+import { TopicReader, type Event } from '../../harness/users/topic-reader.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
 
 interface Tenant {

@@ -1,7 +1,7 @@
 // @covers services/import-export/export server/routes/export-
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { MediaClient } from '../media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 import { ApplicationsFixture, type TestUser } from './fixture.ts';
 
 describe('eight stalled exports of one application', () => {

@@ -10,7 +10,7 @@ import { findRunningPostgres } from '../../../platform/postgres/embedded-postgre
 import { Database, type Row } from '../../../platform/database/database.ts';
 import type { Tokens } from '../../../services/accounts/identity/contract.ts';
 import { Backend, createServiceToken } from '../server-api/backend.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 type Settings = Fields<UpdateApplicationRequest>;
 

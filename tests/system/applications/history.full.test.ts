@@ -15,7 +15,7 @@ import { Importer } from '../../../services/import-export/importer.ts';
 import { readHistory } from '../../../services/import-export/read-history.ts';
 import { createMemoryArchive } from '../../../services/import-export/testing/memory-archive.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
-import { MediaClient } from '../media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 
 type Files = Record<string, string>;
 type Line = Record<string, unknown>;

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { CLEAN_ENV } from '../../clean-env.ts';
+import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { Backend } from '../server-api/backend.ts';
 import { BrokerClient } from './broker-client.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';

@@ -1,7 +1,7 @@
 // @covers services/indexes/queries services/backend/server-api core/custom-filter.ts
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { queryEmbedded } from '../../../bench/written-rows.ts';
+import { queryEmbedded } from '../../harness/written-rows.ts';
 import { parseId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { searchIndexed } from '../search-indexing.ts';

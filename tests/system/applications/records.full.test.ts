@@ -12,7 +12,7 @@ import { createParley } from '@parley/server';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { readManualBlocks, ROOT } from '../../manual/blocks.ts';
-import { MediaClient } from '../media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 import { ApplicationsFixture } from './fixture.ts';
 
 type Parley = ReturnType<typeof createParley>;

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
-import { CLEAN_ENV } from '../../clean-env.ts';
+import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
 import { Backend } from '../server-api/backend.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';

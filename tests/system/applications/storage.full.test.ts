@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, describe, it } from 'mocha';
 import { ApplicationsFixture, type TestUser } from './fixture.ts';
-import { MediaClient } from '../media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 
 const MB = 1e6;

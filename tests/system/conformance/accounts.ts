@@ -1,6 +1,6 @@
 /** Creates users and their devices through the public API. */
 import assert from 'node:assert/strict';
-import { call } from '../../../bench/accounts.ts';
+import { call } from '../../harness/users/accounts.ts';
 
 export interface Account {
   readonly username: string;

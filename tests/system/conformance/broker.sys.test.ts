@@ -20,7 +20,7 @@ import {
 } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { before, describe, it } from 'mocha';
-import { call } from '../../../bench/accounts.ts';
+import { call } from '../../harness/users/accounts.ts';
 import { encodeId, groupConversationRaw, newId, newRawId } from '../../../core/ids.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import type { CloseInfo, TestClient } from '../../../gateways/testing/test-client.ts';
-import { call } from '../../../bench/accounts.ts';
+import { call } from '../../harness/users/accounts.ts';
 import { addDevice, PASSWORD, createUsers, createUser, refresh, type Account } from './accounts.ts';
 import {
   closeAfterEach,

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { call } from '../../../bench/accounts.ts';
+import { call } from '../../harness/users/accounts.ts';
 import { closeAfterEach, goOnline, fetchRest, createApiClient } from './transports.ts';
 import type { Account } from './accounts.ts';
 import { useSharedServer } from './shared-server.ts';

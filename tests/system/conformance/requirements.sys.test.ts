@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { call } from '../../../bench/accounts.ts';
-import { fetchMetric } from '../../../bench/fleet.ts';
+import { call } from '../../harness/users/accounts.ts';
+import { fetchMetric } from '../../harness/metrics-page.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { TypingSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';

@@ -3,7 +3,7 @@
  * it. Limits that are tested elsewhere are set very high, so that even a fast machine is never throttled.
  */
 import { after, before } from 'mocha';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const GENEROUS = {
   PARLEY_FRAME_RATE: '1000000',

@@ -17,12 +17,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { call, type ApiResponse } from '../../../bench/accounts.ts';
+import { call, type ApiResponse } from '../../harness/users/accounts.ts';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
 import { assertStartFails } from '../lifecycle-checks.ts';
-import { isAlive, ServerUnderTest } from '../server-under-test.ts';
+import { isAlive, ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const MIB = 1 << 20;
 const DISK_BYTES = 192 * MIB;

@@ -11,9 +11,9 @@ import sharp from 'sharp';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { MIB } from '../../../core/units.ts';
 import { ApplicationsFixture } from '../applications/fixture.ts';
-import { MediaClient } from '../media-client.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
 import { createServiceToken } from '../server-api/backend.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const DISK_BYTES = 320 * MIB;
 const INODES = 20_000;

@@ -8,9 +8,9 @@ import { deriveSeeds } from '../../../core/testing/test-seed.ts';
 import { HISTORY_KINDS } from '../../../services/import-export/read-history.ts';
 import { describeWalkers } from '../../revocation/walker.ts';
 import { IMPORT_WALKERS } from '../../revocation/walkers/imports.ts';
-import { createZip, ImportJobClient } from '../import-job-client.ts';
-import { RestUser, type Json } from '../rest-user.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { createZip, ImportJobClient } from '../../harness/users/import-job-client.ts';
+import { RestUser, type Json } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { Migration } from './migration.ts';
 import {
   addNewMessages,

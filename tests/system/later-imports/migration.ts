@@ -11,8 +11,8 @@ import { Importer } from '../../../services/import-export/importer.ts';
 import { applyAccountChoices } from '../../../services/import-export/jobs/account-choices.ts';
 import { readHistory, type HistoryKind } from '../../../services/import-export/read-history.ts';
 import { createMemoryArchive } from '../../../services/import-export/testing/memory-archive.ts';
-import { RestUser, type Json } from '../rest-user.ts';
-import type { ServerUnderTest } from '../server-under-test.ts';
+import { RestUser, type Json } from '../../harness/users/rest-user.ts';
+import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { createWorkspace, exportWorkspace, type Workspace } from './workspace.ts';
 
 interface RunOptions {

@@ -12,7 +12,7 @@ import {
   createRandom,
 } from '../nemesis-run.ts';
 import { buildInterposer } from '../power-cut.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 describe('a machine that loses power under load (R016, R144, R210)', () => {
   let server: ServerUnderTest;

@@ -3,11 +3,11 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
-import { call } from '../../../bench/accounts.ts';
+import { call } from '../../harness/users/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
 import { buildInterposer } from '../power-cut.ts';
-import { isAlive, ServerUnderTest } from '../server-under-test.ts';
+import { isAlive, ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const DRAIN_DEADLINE_MS = 1500;
 

@@ -12,7 +12,7 @@ import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { getReleasedTarball, installSdk } from '../../compat/packed-sdk.ts';
 import { useSharedServer } from '../conformance/shared-server.ts';
-import { FaultyProxy } from '../faulty-proxy.ts';
+import { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 import { findRow, type FoundRow, type NodePhone, type PhoneOptions } from './node-phone.ts';
 import { usePhones } from './use-phones.ts';
 

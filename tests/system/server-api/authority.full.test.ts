@@ -15,9 +15,9 @@ import { TopicsService } from '../../../proto/gen/parley/events/v1/events_pb.ts'
 import { Api, toAdminRoute } from '../../revocation/deployment.ts';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
-import { RestUser, type Json } from '../rest-user.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
-import { TopicReader } from '../topic-reader.ts';
+import { RestUser, type Json } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { TopicReader } from '../../harness/users/topic-reader.ts';
 import { APP_JWT_SETTINGS, signAppJwt } from './app-jwt.ts';
 import { Backend, createServiceToken } from './backend.ts';
 

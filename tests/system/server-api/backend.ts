@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { ServerUnderTest } from '../server-under-test.ts';
+import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 

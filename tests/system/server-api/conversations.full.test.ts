@@ -15,9 +15,9 @@ import { findRunningPostgres } from '../../../platform/postgres/embedded-postgre
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { FakeWebPush } from '../../../services/push/testing/fake-web-push.ts';
 import { loadReleasedSdk, SdkDevice } from '../../compat/sdk-device.ts';
-import { RestUser } from '../rest-user.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
-import { TopicReader } from '../topic-reader.ts';
+import { RestUser } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { TopicReader } from '../../harness/users/topic-reader.ts';
 import { Backend, createServiceToken } from './backend.ts';
 
 interface Group {

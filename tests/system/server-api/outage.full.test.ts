@@ -8,7 +8,7 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { CuttableProxy } from '../../../cluster/links/testing/cuttable-proxy.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
 import { BrokerClient } from '../applications/broker-client.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { Backend, createServiceToken } from './backend.ts';
 
 const toUrl = (address: string): string =>

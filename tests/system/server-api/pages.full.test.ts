@@ -6,8 +6,8 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
-import { RestUser, type Json } from '../rest-user.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { RestUser, type Json } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { Backend, createServiceToken } from './backend.ts';
 
 describe('lists that do not fit in one page', () => {

@@ -13,8 +13,8 @@ import { findRunningPostgres } from '../../../platform/postgres/embedded-postgre
 import { Database } from '../../../platform/database/database.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { PgKeyedRequests } from '../../../services/accounts/identity/adapters/pg-keyed-requests.ts';
-import { RestUser } from '../rest-user.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { RestUser } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { createServiceToken } from './backend.ts';
 
 interface Json {

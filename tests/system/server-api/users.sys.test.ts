@@ -12,8 +12,8 @@ import { Database, type Row } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { Tokens } from '../../../services/accounts/identity/contract.ts';
 import { Api, toAdminRoute, type Json } from '../../revocation/deployment.ts';
-import { MediaClient } from '../media-client.ts';
-import { ServerUnderTest } from '../server-under-test.ts';
+import { MediaClient } from '../../harness/users/media-client.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { APP_JWT_SETTINGS, signAppJwt } from './app-jwt.ts';
 import { Backend, createServiceToken } from './backend.ts';
 

@@ -7,7 +7,7 @@ import { encodeInviteCode, newId, parseId } from '../../../../core/ids.ts';
 import { PERMISSIONS } from '../../../../core/permissions.ts';
 import { TestClient } from '../../../../gateways/testing/test-client.ts';
 import type { FakeWebPush } from '../../../../services/push/testing/fake-web-push.ts';
-import { MediaClient } from '../../media-client.ts';
+import { MediaClient } from '../../../harness/users/media-client.ts';
 import { APP_JWT_SETTINGS, signAppJwt } from '../../server-api/app-jwt.ts';
 import type { Tokens } from '../../../../services/accounts/identity/contract.ts';
 import { TestUser, type ApplicationsFixture, type TestApplication } from '../fixture.ts';

@@ -10,7 +10,7 @@ import {
   type HistoryKind,
 } from '../../../../services/import-export/read-history.ts';
 import type { Version } from '../../../upgrade/versions.ts';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 import { serveLink } from './export-files.ts';
 import { createExportPair, EXPIRING, RETENTION_MS, type ExportPair } from './export-pair.ts';
 import { ImportTarget, type Summary } from './import-target.ts';

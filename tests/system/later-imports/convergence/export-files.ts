@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { crc32, deflateSync } from 'node:zlib';
 import { groupBy } from '../../../../core/chunks.ts';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 import { listPosts, SHARED_MS, type Chat, type File, type Post, type Source } from './source.ts';
 
 type Files = Record<string, Buffer>;

@@ -12,10 +12,10 @@ import type { AdminCalls } from '../../../../platform/service/admin-calls.ts';
 import { withAdmin } from '../../../../server/operator/admin-client.ts';
 import type { ItemKind } from '../../../../services/import-export/contract.ts';
 import type { ItemCounts, ReportEntry } from '../../../../services/import-export/import-report.ts';
-import { CLEAN_ENV } from '../../../clean-env.ts';
+import { CLEAN_ENV } from '../../../harness/clean-env.ts';
 import { CURRENT_VERSION, type Version } from '../../../upgrade/versions.ts';
-import { RestUser, type Json } from '../../rest-user.ts';
-import { ServerUnderTest } from '../../server-under-test.ts';
+import { RestUser, type Json } from '../../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../../harness/server-under-test.ts';
 import { writeExport } from './export-files.ts';
 import { DAY_MS, type Source } from './source.ts';
 

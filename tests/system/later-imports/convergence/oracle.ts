@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ITEM_KINDS, type ItemKind } from '../../../../services/import-export/contract.ts';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 import type { Summary } from './import-target.ts';
 import type { StoredChat, StoredContent, StoredFile, StoredMessage } from './stored-content.ts';
 

@@ -1,6 +1,6 @@
 /** The content of a source system, independent of the format of its export. */
 import type { HistoryKind } from '../../../../services/import-export/read-history.ts';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 
 export const DAY_MS = 86_400_000;
 /** Messages that share a millisecond have a time that ends in this number, and different senders. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { openArchive } from '../../../../services/import-export/archive.ts';
 import type { HistoryKind } from '../../../../services/import-export/read-history.ts';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 import type { ImportTarget } from './import-target.ts';
 import { SHARED_MS } from './source.ts';
 

@@ -1,6 +1,6 @@
 /** The things that people do on the server between the trial and the final import. */
 import assert from 'node:assert/strict';
-import type { Json } from '../../rest-user.ts';
+import type { Json } from '../../../harness/users/rest-user.ts';
 import { ACTIVE, EXPIRING, POST_ACTIONS } from './export-pair.ts';
 import type { ImportTarget } from './import-target.ts';
 import type { Source } from './source.ts';

@@ -13,7 +13,7 @@ const VERSION = '20.57.0';
 const COPY = `@btc-vision/uwebsockets.js@${VERSION}`;
 const INTEGRITY =
   'sha512-SuPpEjSKZ7P58L/27BXXsrGsMwLmPupfYny8oJsOmFZ4+zX7Ca97nBPtZ3ngKbfeDZzTyi7rXri74INGerhugg==';
-const FOLDER = fileURLToPath(new URL(`../.parley/uws-${VERSION}`, import.meta.url));
+const FOLDER = fileURLToPath(new URL(`../../.parley/uws-${VERSION}`, import.meta.url));
 const GLIBC_MINOR_MIN = 38;
 
 /** Downloads the library on first use, and returns the value for NODE_PATH. */
@@ -51,7 +51,7 @@ export function findGlibcLoader(): string[] {
       `directory with a newer ${name}, such as lib64 of the conda-forge package sysroot_linux-64.`,
   );
   // Under the loader, `process.execPath` is not Node, so a server could not start the bundler.
-  execFileSync(process.execPath, [join(import.meta.dirname, '../tools/bundle/launch.mjs')]);
+  execFileSync(process.execPath, [join(import.meta.dirname, '../../tools/bundle/launch.mjs')]);
   // Node also needs the system's libstdc++, which the sysroot does not contain.
   const triplet = `${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu`;
   return [join(folder, name), '--library-path', `${folder}:/usr/lib/${triplet}:/usr/lib64`];

@@ -7,11 +7,11 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findFreePort } from '../../core/testing/free-port.ts';
-import { waitForSuccess } from '../../core/testing/wait-for.ts';
+import { findFreePort } from '../../../core/testing/free-port.ts';
+import { waitForSuccess } from '../../../core/testing/wait-for.ts';
 
 const CONFIGURATION = fileURLToPath(
-  new URL('../../deploy/coturn/turnserver.conf', import.meta.url),
+  new URL('../../../deploy/coturn/turnserver.conf', import.meta.url),
 );
 
 export class Coturn {

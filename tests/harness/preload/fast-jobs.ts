@@ -3,8 +3,8 @@
  * seconds. A stall therefore still spans several failed turns. Leases, timeouts and triggers are unchanged.
  */
 import { getCallSites } from 'node:util';
-import { Job } from '../../platform/jobs/job.ts';
-import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 
 // The patches below apply to source modules, not to their copies in a bundle.
 process.env['RUN_FROM_SOURCE'] = '1';

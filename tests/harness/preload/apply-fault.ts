@@ -4,10 +4,10 @@
  * Only shards with an even number are affected. If the file holds a user ID, that account's commands throw too.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { DirectoryMachine } from '../../broker/account/account-machine.ts';
-import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
-import { commandKey, commandKind } from '../../core/command.ts';
-import { encodeId, getSlot } from '../../core/ids.ts';
+import { DirectoryMachine } from '../../../broker/account/account-machine.ts';
+import { PackedConversationMachine } from '../../../broker/conversation/machine.ts';
+import { commandKey, commandKind } from '../../../core/command.ts';
+import { encodeId, getSlot } from '../../../core/ids.ts';
 
 // The patches below apply to source modules, not to their copies in a bundle.
 process.env['RUN_FROM_SOURCE'] = '1';

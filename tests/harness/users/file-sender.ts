@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as ownSdk from '@parley/sdk';
 import * as ownMedia from '@parley/sdk/media';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 import { RestUser } from './rest-user.ts';
 
 export interface SdkModules {

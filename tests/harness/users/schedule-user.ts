@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Message, ScheduledItem, ScheduleRequest } from '@parley/sdk';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 
 export class ScheduleUser {
   readonly password: string = 'correct horse battery';

@@ -1,8 +1,8 @@
 /** Test users who send files to a real server through the public API. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
-import { call } from '../../bench/accounts.ts';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { call } from './accounts.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 
 /** A standalone server or a single cluster node. */
 interface ServerAddress {

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { waitForReadyUrl } from '../../bench/server-process.ts';
+import { waitForReadyUrl } from './ready-line.ts';
 import { listChildProcesses } from '../../core/testing/child-processes.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';

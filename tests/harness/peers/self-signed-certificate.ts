@@ -1,7 +1,7 @@
 import 'reflect-metadata';
 import { webcrypto } from 'node:crypto';
 import { SubjectAlternativeNameExtension, X509CertificateGenerator } from '@peculiar/x509';
-import { exportPem } from '../../cluster/links/node-certificates.ts';
+import { exportPem } from '../../../cluster/links/node-certificates.ts';
 
 /** Creates a self-signed certificate for 127.0.0.1, used by both ends of a connection. */
 export async function createCertificate(): Promise<{

@@ -15,33 +15,49 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { getLaunch, getNodeArguments } from './checkout.ts';
-import { findFreePort } from '../core/testing/free-port.ts';
-import { fetchMetric } from './fleet.ts';
-import {
-  LOAD_SETTINGS,
-  waitForReadyUrl,
-  measureStoreBytes,
-  type Cluster,
-  type ClusterMap,
-  type ClusterNode,
-  type ServerUnderLoad,
-  rejectCommand,
-  readEnvToken,
-} from './server-process.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { waitForReadyUrl } from './ready-line.ts';
+import { LOAD_SETTINGS } from './settings.ts';
 
-const PROGRAM = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const STOP_WITH_PARENT =
   '--import=data:text/javascript,process.once("disconnect",()=>process.kill(process.pid))';
 const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
 /** Long enough for three nodes to start at the same time on a busy machine. */
 const SERVE_DEADLINE_MS = 180_000;
 const POLL_MS = 20;
-const SETTLE_DEADLINE_MS = 120_000;
-/**
- * A store transfers leadership at a rate of one shard per second, so if nothing changes for this long, all transfers
- * are complete.
- */
-const SETTLED_AFTER_MS = 2_500;
+
+export interface ClusterNode {
+  readonly id: number;
+  readonly pid: number;
+  readonly url: string;
+  readonly webSocketUrl: string;
+}
+
+export interface ClusterMap {
+  readonly members: readonly unknown[];
+  readonly isRebalancing: boolean;
+}
+
+/** The nodes behind one URL. Each node is restarted when it exits. */
+export interface Cluster {
+  readonly url: string;
+  /** The most recently started process for each node, in node order. */
+  readonly nodes: readonly ClusterNode[];
+  /** Resolves when a new process for this node is serving requests. */
+  waitForRestart(killed: ClusterNode): Promise<ClusterNode>;
+  /** Sends SIGKILL and resolves when the cluster command reports that the node has exited. */
+  kill(node: ClusterNode): Promise<void>;
+  /** Runs an operator command on that node. Resolves to its standard output, and rejects if it fails. */
+  runCommand(node: ClusterNode, command: readonly string[]): Promise<string>;
+  /**
+   * Runs `parley node add` on that node, and starts the new nodes with their join codes. Resolves when they are serving.
+   * They are not part of `nodes` and are not restarted.
+   */
+  addNodes(on: ClusterNode, count: number): Promise<ClusterNode[]>;
+  /** Returns the node's copy of the cluster map, if it has one. Polling it costs the cluster nothing. */
+  readMap(node: ClusterNode): ClusterMap | undefined;
+}
 
 /** The output of `parley node add --json`. */
 interface AddedNode {
@@ -205,58 +221,4 @@ async function stopProcess(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): 
   const exited = once(child, 'exit');
   child.kill(signal);
   await exited;
-}
-
-export async function startCluster(
-  env: Readonly<Record<string, string>> = {},
-  nodes = 3,
-): Promise<ServerUnderLoad> {
-  const began = performance.now();
-  const cluster = await ClusterProcess.start(env, nodes);
-  return {
-    cluster,
-    url: cluster.url,
-    webSocketUrls: cluster.nodes.map(({ webSocketUrl }) => webSocketUrl),
-    nodeUrls: cluster.nodes.map(({ url }) => url),
-    pid: cluster.pid,
-    dataDir: cluster.dataDir,
-    readyMs: Math.round(performance.now() - began),
-    bytesOnDisk: () => {
-      const each = cluster.nodes.map(({ id }) =>
-        measureStoreBytes(join(cluster.dataDir, `node-${id}`)),
-      );
-      return {
-        state: each.reduce((sum, { state }) => sum + state, 0),
-        wal: each.reduce((sum, { wal }) => sum + wal, 0),
-      };
-    },
-    restart: () => Promise.reject(new TypeError('restarting a whole cluster is not supported')),
-    createServiceToken: readEnvToken,
-    runJsonCommand: rejectCommand,
-    stop: () => cluster.remove(),
-  };
-}
-
-/**
- * Waits until leadership is evenly balanced. In a new cluster, the first two nodes lead all shards and start
- * transferring leadership ten seconds after the third node joins. A benchmark run during that time would be measuring
- * leader changes.
- */
-export async function waitForBalance(server: ServerUnderLoad): Promise<ServerUnderLoad> {
-  const deadline = performance.now() + SETTLE_DEADLINE_MS;
-  let led: readonly number[] = [];
-  try {
-    while (performance.now() < deadline) {
-      const before = led.join();
-      led = await Promise.all(
-        server.nodeUrls.map((url) => fetchMetric(url, 'parley_store_shards_led')),
-      );
-      if (led.join() === before && Math.max(...led) - Math.min(...led) <= 1) return server;
-      await new Promise((done) => setTimeout(done, SETTLED_AFTER_MS));
-    }
-    throw new TypeError(`shard leadership did not balance across the nodes: ${led.join(', ')}`);
-  } catch (error) {
-    await server.stop();
-    throw error;
-  }
 }

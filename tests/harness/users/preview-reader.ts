@@ -1,7 +1,7 @@
 /** A connection that has one conversation in focus and assembles its live previews. */
 import assert from 'node:assert/strict';
-import { waitFor } from '../../core/testing/wait-for.ts';
-import { TestClient } from '../../gateways/testing/test-client.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import { TestClient } from '../../../gateways/testing/test-client.ts';
 
 export async function openReader(url: string, token: string, to: string, features = ['previews']) {
   const client = new TestClient({ url: `${url.replace('http', 'ws')}/v1/ws`, format: 'json' });

@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ZipFile } from 'yazl';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import type { Json, RestUser } from './rest-user.ts';
 
@@ -27,7 +27,7 @@ export interface JobJson {
   };
 }
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 export async function makeAdmin(dataDir: string, username: string): Promise<void> {
   const args = [PARLEY, '--data-dir', dataDir, 'user', 'role', username, 'admin'];

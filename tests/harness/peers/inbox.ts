@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
-import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 
 export class Inbox {
   /** While set, every sender gets this temporary rejection. */

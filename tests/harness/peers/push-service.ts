@@ -3,7 +3,7 @@ import { createECDH, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { call, mapParallel, type Account } from './accounts.ts';
+import { call, mapParallel, type Account } from '../users/accounts.ts';
 
 interface PushServiceOptions {
   readonly getFailureStatus?: (index: number) => number | undefined;

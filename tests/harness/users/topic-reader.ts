@@ -2,10 +2,10 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { waitFor } from '../../core/testing/wait-for.ts';
-import type { ServerUnderTest } from './server-under-test.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import type { ServerUnderTest } from '../server-under-test.ts';
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const run = promisify(execFile);
 
 export interface Event {

@@ -14,7 +14,7 @@ interface Launch {
 }
 
 const DEFAULT_LAUNCH: Launch = {
-  root: fileURLToPath(new URL('..', import.meta.url)),
+  root: fileURLToPath(new URL('../..', import.meta.url)),
   node: process.execPath,
   flags: [],
 };

@@ -11,7 +11,7 @@ import {
   RETURN_URL,
   type Employee,
   type TestProvider,
-} from '../sso/test-provider.ts';
+} from './test-provider.ts';
 
 export class SsoProvider implements TestProvider {
   /** Keyed by the name that users type on the provider's sign-in page. */
