@@ -1,6 +1,6 @@
 /** Types for benchmark options and scenarios. */
-import type { Transport } from './load.ts';
-import type { ServerUnderLoad } from './server-process.ts';
+import type { Transport } from './load/load.ts';
+import type { ServerUnderLoad } from './load/server-process.ts';
 
 export interface BenchOptions {
   readonly url: string | undefined;

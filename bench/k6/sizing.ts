@@ -3,7 +3,7 @@
  *
  *   k6 run -e URL=http://127.0.0.1:8080 -e WORKLOAD=chat -e RATE=50 bench/k6/sizing.ts
  */
-import { WORKLOADS } from '../sizing-workloads.ts';
+import { WORKLOADS } from '../load/sizing-workloads.ts';
 import { createDeviceDriver } from './client/device.ts';
 import { connectWebSocket } from './client/websocket-transport.ts';
 import { MINUTE_SECONDS, readInteger, readText, SIZING_P99_MS } from './run/environment.ts';

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterProcess, type ClusterNode } from '../harness/cluster-process.ts';
-import { readStatusBytes } from '../../bench/sustained/samples.ts';
+import { readStatusBytes } from '../../bench/scenarios/sustained/samples.ts';
 import { Database } from '../../platform/database/database.ts';
 import {
   findRunningPostgres,

@@ -5,9 +5,9 @@ import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { createUsers, type Account } from '../harness/users/accounts.ts';
-import { Fleet } from '../../bench/fleet.ts';
-import { now as readClock } from '../../bench/load.ts';
-import { startServer, type ServerUnderLoad } from '../../bench/server-process.ts';
+import { Fleet } from '../../bench/load/fleet.ts';
+import { now as readClock } from '../../bench/load/load.ts';
+import { startServer, type ServerUnderLoad } from '../../bench/load/server-process.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { openBenchmarkBrowser } from './browser.ts';
 import {

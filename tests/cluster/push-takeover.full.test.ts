@@ -3,8 +3,8 @@
 /** Three push workers share the shards, and one is killed under load. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { encodeFocus } from '../../bench/frames.ts';
-import { LoadClient } from '../../bench/load-client.ts';
+import { encodeFocus } from '../../bench/load/frames.ts';
+import { LoadClient } from '../../bench/load/load-client.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { query } from '../migration/external-postgres.ts';
 import { PUSH_TRAFFIC_ENV, PushTraffic, type Reader } from '../system/push-traffic.ts';

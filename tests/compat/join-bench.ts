@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { estimateTypicalRatio } from '../../bench/intervals.ts';
+import { estimateTypicalRatio } from '../../bench/compare/intervals.ts';
 import type { Groups } from '../../clients/sdk/dist/clients/sdk/src/e2ee/group.js';
 import { getReleasedTarball, installSdk } from './packed-sdk.ts';
 

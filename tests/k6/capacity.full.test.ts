@@ -3,7 +3,7 @@
 /** Runs the ramp over online users against a real server, with short minutes, and merges its result files. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { getBucket } from '../../bench/histogram.ts';
+import { getBucket } from '../../bench/load/histogram.ts';
 import { listenForPushes } from '../harness/peers/push-service.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';

@@ -3,7 +3,7 @@
 /** Runs the bench/k6 scripts against a real server that has the default rate limits and closed sign-up. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { K6_SCRIPTS } from '../../bench/k6-scripts.ts';
+import { K6_SCRIPTS } from '../../bench/scenarios/k6-scripts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { round } from '../../bench/fleet.ts';
+import { round } from '../../bench/load/fleet.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from './stored-data.ts';
 import type { MigrationReport } from '../../services/recovery/migration/migrate-node.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { round } from '../../bench/fleet.ts';
+import { round } from '../../bench/load/fleet.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';

@@ -1,9 +1,9 @@
 /** The `fast-uploads` benchmark. Takes the number of turns and another checkout, and prints one line of JSON. */
 import { randomBytes } from 'node:crypto';
 import { getLaunch, getModuleUrl, withLaunch } from '../harness/checkout.ts';
-import { estimateTotalRatio } from '../../bench/intervals.ts';
-import { computeMedians } from '../../bench/medians.ts';
-import { startServer } from '../../bench/server-process.ts';
+import { estimateTotalRatio } from '../../bench/compare/intervals.ts';
+import { computeMedians } from '../../bench/compare/medians.ts';
+import { startServer } from '../../bench/load/server-process.ts';
 import { connectSender, signUpSender, type SdkModules } from '../harness/users/file-sender.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { WORKLOADS } from '../../bench/sizing-workloads.ts';
+import { WORKLOADS } from '../../bench/load/sizing-workloads.ts';
 import { readBundledCosts } from '../../cli/capacity/costs.ts';
 import { DEFAULT_CLUSTER } from '../../cli/capacity/plan.ts';
 import { computeTraffic } from '../../cli/capacity/traffic.ts';

@@ -1,6 +1,6 @@
 /** The `backup-scale` benchmark: backs up a tenth of the given megabytes, and then the full amount. Prints one line of JSON. */
 import { readFileSync } from 'node:fs';
-import { round } from '../../bench/fleet.ts';
+import { round } from '../../bench/load/fleet.ts';
 import { getProcessTree } from '../harness/machine.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from '../migration/stored-data.ts';

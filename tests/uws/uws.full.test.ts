@@ -14,7 +14,7 @@ import { parseLocation } from '../../gateways/live/gateway-location.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { setUpTls } from '../../bench/tls.ts';
+import { setUpTls } from '../../bench/load/tls.ts';
 import { fetchUws, findGlibcLoader } from '../harness/uws-library.ts';
 import { fetchUwsDirectory } from './uws-directory.ts';
 import { addUws } from '../../tools/release/uws.ts';

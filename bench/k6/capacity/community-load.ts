@@ -12,9 +12,9 @@ import {
   MESSAGE_BYTES,
   SEARCHES_PER_MESSAGE,
   TYPING_MS,
-} from '../../community.ts';
-import { WORKLOADS } from '../../sizing-workloads.ts';
-import { generateWord } from '../../words.ts';
+} from '../../load/community.ts';
+import { WORKLOADS } from '../../load/sizing-workloads.ts';
+import { generateWord } from '../../load/words.ts';
 import { TIMEOUT_MS } from '../run/environment.ts';
 import type { ApiError } from '../run/failures.ts';
 import { sleep } from '../run/sleep.ts';

@@ -6,7 +6,7 @@ import {
   listDirectMembers,
   listGroupMembers,
   OFFLINE_USERS,
-} from '../../community.ts';
+} from '../../load/community.ts';
 import { call, unwrap } from '../client/http.ts';
 import type { Tokens } from '../client/session.ts';
 import { SERVICE_TOKEN } from '../run/environment.ts';

@@ -1,5 +1,5 @@
 /** One user's device. It sends the same frames as a device of `npm run bench -- sustained`. */
-import { READ_AFTER_MS } from '../../community.ts';
+import { READ_AFTER_MS } from '../../load/community.ts';
 import type { Cursor } from '../client/inbox.ts';
 import type { ServerFrame } from '../client/transport.ts';
 import type { ApiError } from '../run/failures.ts';

@@ -2,7 +2,7 @@
  * The measurements of one period. Every field is a sum, so the results of virtual users and of machines merge exactly,
  * and percentiles are calculated only afterwards.
  */
-import { Histogram } from '../../histogram.ts';
+import { Histogram } from '../../load/histogram.ts';
 
 export type Tally = Record<string, number>;
 

@@ -4,7 +4,7 @@
  */
 import { check } from 'k6';
 import exec from 'k6/execution';
-import { getBucket } from '../../histogram.ts';
+import { getBucket } from '../../load/histogram.ts';
 import { TIMEOUT_MS } from '../run/environment.ts';
 import { describeError, type ApiError } from '../run/failures.ts';
 import { addTo, type CountName, type Observations } from './observations.ts';

@@ -1,5 +1,5 @@
 /** The settings of a ramp over online users, and the timetable that every part derives from them. */
-import { COMMUNITY_USERS } from '../../community.ts';
+import { COMMUNITY_USERS } from '../../load/community.ts';
 import {
   MINUTE_SECONDS,
   readInteger,

@@ -1,5 +1,5 @@
 /** Message text consists of the sender's message number, the time when the message was due, and generated words. */
-import { generateWord } from '../../words.ts';
+import { generateWord } from '../../load/words.ts';
 import { BYTES } from '../run/environment.ts';
 
 export interface Stamp {

@@ -1,5 +1,5 @@
 /** Describes the load of a script, and calculates when each message is due. */
-import type { Workload } from '../../sizing-workloads.ts';
+import type { Workload } from '../../load/sizing-workloads.ts';
 import { readInteger } from './environment.ts';
 
 export interface Plan {

@@ -5,7 +5,7 @@ import { appendFileSync, createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { pathToFileURL } from 'node:url';
-import { startServer } from '../../../bench/server-process.ts';
+import { startServer } from '../../../bench/load/server-process.ts';
 import { findRow, imitateHermes, NodePhone } from './node-phone.ts';
 
 const VIDEO_MB = 50;
