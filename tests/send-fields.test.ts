@@ -1,10 +1,10 @@
-/** Fails until a new content field has a case in system/send-cases.ts. */
+/** Fails until a new content field has a case in system/messaging/send-cases.ts. */
 import assert from 'node:assert/strict';
 import type { DescField, DescMessage, JsonObject } from '@bufbuild/protobuf';
 import { describe, it } from 'mocha';
 import { CONTENT_RULES } from '../api/validation/content-rules.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
-import { SAMPLE_CASES } from './system/send-cases.ts';
+import { SAMPLE_CASES } from './system/messaging/send-cases.ts';
 
 /** A read-only field is rejected as a whole, so its own fields need no case. */
 function listFields(type: DescMessage): DescField[] {

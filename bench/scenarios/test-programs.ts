@@ -36,7 +36,7 @@ export function runPrimaryLoad({ seconds }: BenchOptions): Promise<Report> {
 }
 
 export function runBackupScale({ megabytes }: BenchOptions): Promise<Report> {
-  return runProgram('tests/system/backup-bench.ts', [megabytes]);
+  return runProgram('tests/system/backup/backup-bench.ts', [megabytes]);
 }
 
 export function runMigration({ megabytes }: BenchOptions): Promise<Report> {

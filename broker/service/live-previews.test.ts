@@ -10,7 +10,7 @@ const USER = newRawId(1);
 const conversationId = encodeId('cnv', directConversationRaw(USER, newRawId(2)));
 const toId = (id: number) => new Uint8Array(16).fill(id);
 
-/** The rules of sending are tested against a real server, in tests/system/live-preview-cases.ts. */
+/** The rules of sending are tested against a real server, in tests/system/messaging/live-preview-cases.ts. */
 function setUp(memberCount: number) {
   const state = { nowMs: 0, storedId: 0, signals: [] as TypingSignal[] };
   const view = {

@@ -20,7 +20,7 @@ const LARGE_HEAP_FLAGS: Flags = {
 };
 
 /**
- * The versions of V8 that tests/system/background-marking.full.test.ts has checked. The V8 of Node 22 applies everything that
+ * The versions of V8 that tests/system/process/background-marking.full.test.ts has checked. The V8 of Node 22 applies everything that
  * `--predictable` implies even at run time, and then crashes.
  */
 export const CHECKED_VERSIONS: Readonly<Record<string, { node: number; flags: Flags }>> = {

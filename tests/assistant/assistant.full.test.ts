@@ -13,7 +13,7 @@ import {
   MODEL,
 } from '../../services/team/assistant/testing/fake-openai.ts';
 import { createEdge, getGrpcAddress, readMetric } from '../edge/edge-fixture.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import type { Json } from '../harness/users/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { waitForIndexing, withIndexingPaused } from '../system/search-indexing.ts';
+import { waitForIndexing, withIndexingPaused } from '../system/search/search-indexing.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn, sendTexts } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';

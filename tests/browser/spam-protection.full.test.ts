@@ -3,7 +3,7 @@
 /** Tests how the web client explains the spam limits and hides restricted controls. */
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
-import { SpamFixture, SpamUser } from '../system/spam-fixture.ts';
+import { SpamFixture, SpamUser } from '../system/admin/spam-fixture.ts';
 import { logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
 import {

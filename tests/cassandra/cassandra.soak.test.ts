@@ -11,10 +11,10 @@ import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistoryTable } from '../../platform/data-directory/open-history.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
-import { createRandom, NEMESIS_ENV, startLoad } from '../system/nemesis-run.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
+import { createRandom, NEMESIS_ENV, startLoad } from '../system/crashes/nemesis-run.ts';
 import { RestUser, type Json } from '../harness/users/rest-user.ts';
-import { searchIndexed } from '../system/search-indexing.ts';
+import { searchIndexed } from '../system/search/search-indexing.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CassandraUnderTest } from './cassandra-under-test.ts';
 

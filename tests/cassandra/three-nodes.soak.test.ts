@@ -13,7 +13,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistoryTable, openHistoryTable } from '../../platform/data-directory/open-history.ts';
 import type { CassandraTable } from '../../storage-engine/archive/cassandra-table.ts';
 import { EncryptedArchive } from '../../storage-engine/archive/encrypted-archive.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CassandraUnderTest } from './cassandra-under-test.ts';

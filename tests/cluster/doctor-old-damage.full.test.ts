@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { afterEach, before, beforeEach, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CURRENT_VERSION, extractRelease, type Version } from '../upgrade/versions.ts';

@@ -8,7 +8,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
-import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
+import { BackupRunner, waitForExit } from '../system/backup/backup-runner.ts';
 import { MediaClient, createRandomBytes } from '../harness/users/media-client.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { DoctorFixture, WAIT, callAdmin, expectProblems, fetchProblems } from './doctor-fixture.ts';

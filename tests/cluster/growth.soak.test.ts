@@ -11,9 +11,9 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { SplitTraffic } from '../system/split-traffic.ts';
+import { SplitTraffic } from '../system/operations/split-traffic.ts';
 import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { SHARDS_MAX } from '../../core/shard-count.ts';
 import { Database } from '../../platform/database/database.ts';
 import { SCHEMA, SharedPositions } from '../../platform/journal/shared-positions.ts';
-import { IdentityFixture } from '../system/identity-fixture.ts';
+import { IdentityFixture } from '../system/accounts/identity-fixture.ts';
 
 const ROUNDS = 100;
 const fixture = new IdentityFixture();

@@ -13,7 +13,7 @@ import { openArchive } from '../../services/import-export/archive.ts';
 import { TOTAL_WRITES } from '../../services/recovery/inventory/write-counters.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { query } from '../migration/external-postgres.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { callAdmin, DoctorFixture, expectProblems, fetchProblems, WAIT } from './doctor-fixture.ts';

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import type { Served } from '../system/nemesis-run.ts';
+import type { Served } from '../system/crashes/nemesis-run.ts';
 import { waitForLeadership, waitForCatchUp } from './cluster-faults.ts';
 import type { Direction } from './machine-network.ts';
 import type { Machine, Machines } from './machines.ts';

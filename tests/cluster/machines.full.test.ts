@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { listFaults } from './machine-faults.ts';
 
-const NEMESIS = fileURLToPath(new URL('../system/nemesis.ts', import.meta.url));
+const NEMESIS = fileURLToPath(new URL('../system/crashes/nemesis.ts', import.meta.url));
 
 describe('three machines', () => {
   it('lose no message in a partition or when all three lose power', async () => {

@@ -9,7 +9,7 @@ import './cluster.sys.test.ts';
 describe('three machines under load', () => {
   it('do not lose, duplicate or reorder messages across 30 kills, freezes, wiped disks, partitions and power failures', async () => {
     const output = await runProgram(
-      'system/nemesis.ts',
+      'system/crashes/nemesis.ts',
       `--nodes 3 --faults 30 --seed ${deriveSeed(101)}`,
     );
     assert.match(output, /"good":true/);

@@ -9,7 +9,7 @@ import { readCachedMap } from '../../platform/data-directory/map-cache.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { buildInterposer, type Interposer } from '../system/power-cut.ts';
+import { buildInterposer, type Interposer } from '../system/power/power-cut.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { LargeClusterServers } from './large-cluster-servers.ts';
 import { getAddress, MachineNetwork } from './machine-network.ts';

@@ -7,7 +7,7 @@ import { encodeFocus } from '../../bench/load/frames.ts';
 import { LoadClient } from '../../bench/load/load-client.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { query } from '../migration/external-postgres.ts';
-import { PUSH_TRAFFIC_ENV, PushTraffic, type Reader } from '../system/push-traffic.ts';
+import { PUSH_TRAFFIC_ENV, PushTraffic, type Reader } from '../system/push/push-traffic.ts';
 import { RollingCluster } from '../upgrade/rolling-cluster.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 

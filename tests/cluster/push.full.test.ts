@@ -15,7 +15,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
-import { SplitTraffic } from '../system/split-traffic.ts';
+import { SplitTraffic } from '../system/operations/split-traffic.ts';
 import { SeparateNodes } from './separate-nodes.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -19,7 +19,7 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
-import { searchIndexed } from '../system/search-indexing.ts';
+import { searchIndexed } from '../system/search/search-indexing.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const WAIT = { timeoutMs: 60_000, intervalMs: 100 };

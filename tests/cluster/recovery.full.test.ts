@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SHARDS, ThreeBrokers, WAIT_MS, startNodes } from './three-brokers.ts';
 

@@ -11,7 +11,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { decodeId } from '../../core/ids.ts';
 import { ShardMap } from '../../broker/placement/shard-map.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { SeparateNodes } from './separate-nodes.ts';

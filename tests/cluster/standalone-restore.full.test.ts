@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import type { ClusterProcess } from '../harness/cluster-process.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { useSharedCluster } from './shared-cluster.ts';

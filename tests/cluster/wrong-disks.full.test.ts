@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'mocha';
 import { fetchMetric } from '../harness/metrics-page.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ThreeBrokers, WAIT_MS, waitForLeaders } from './three-brokers.ts';
 

@@ -14,12 +14,12 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { generateAuthority } from '../../cluster/links/node-certificates.ts';
 import { issueTestCertificate } from '../../cluster/links/testing/test-certificate.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { createRandomBytes, MediaClient, sha256 } from '../harness/users/media-client.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { SplitTraffic } from '../system/split-traffic.ts';
+import { SplitTraffic } from '../system/operations/split-traffic.ts';
 import { connect, createEdge, openSocket, readMetric } from './edge-fixture.ts';
 
 describe('an edge (R188)', () => {

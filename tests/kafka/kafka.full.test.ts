@@ -9,11 +9,11 @@ import { fetchMetric } from '../harness/metrics-page.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseKafkaUrl } from '../../platform/outbound/kafka-url.ts';
 import { checkKafka } from '../../services/backend/kafka/tcp-producer.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
-import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
+import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events/events-kills.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { SplitTraffic } from '../system/split-traffic.ts';
+import { SplitTraffic } from '../system/operations/split-traffic.ts';
 import { KafkaUnderTest } from './kafka-under-test.ts';
 
 const TOPIC = 'test.message-events';

@@ -2,7 +2,7 @@
 /** The long form of the lifecycle test: the seed picks the order of the steps and the processes to kill. */
 import { describe } from 'mocha';
 import { deriveSeed, TEST_SEED } from '../../core/testing/test-seed.ts';
-import { createRandom } from '../system/nemesis-run.ts';
+import { createRandom } from '../system/crashes/nemesis-run.ts';
 import { testLifecycle } from './lifecycle.ts';
 import { pickOrder } from './steps.ts';
 

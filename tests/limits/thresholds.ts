@@ -123,8 +123,8 @@ export const THRESHOLDS: readonly Threshold[] = [
   [READ_BLOCKS * BLOCK_BYTES, 'A download takes several reads', 'file'],
   [WRITTEN_BYTES, 'An upload takes several writes', 'file'],
   [(PART_BYTES / ENCRYPTED_CHUNK_BYTES) * CHUNK_BYTES, 'An encrypted upload has several parts', 'file'],
-  [PIECE_BYTES_MIN, 'An upload can have pieces', { file: 'tests/system/upload-pieces-contract.ts', title: 'damaged, tiny, too large' }],
-  [PIECE_BYTES_MAX, 'A part takes several pieces', { file: 'tests/system/upload-pieces-contract.ts', title: 'get the hash of a file in whole parts' }],
+  [PIECE_BYTES_MIN, 'An upload can have pieces', { file: 'tests/system/media/upload-pieces-contract.ts', title: 'damaged, tiny, too large' }],
+  [PIECE_BYTES_MAX, 'A part takes several pieces', { file: 'tests/system/media/upload-pieces-contract.ts', title: 'get the hash of a file in whole parts' }],
   [ENCODED_PIXELS_MAX, 'An image is not re-encoded', { file: 'tests/video/videos.full.test.ts', title: 'a 99-megapixel photo' }],
   [PIXELS_MAX, 'An image becomes a plain file', { file: 'tests/video/videos.full.test.ts', title: 'exceed the limit of 100 megapixels' }],
 

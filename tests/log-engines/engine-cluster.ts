@@ -7,7 +7,7 @@ import { ClusterProcess } from '../harness/cluster-process.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
-import { startLoad, NEMESIS_ENV, createRandom } from '../system/nemesis-run.ts';
+import { startLoad, NEMESIS_ENV, createRandom } from '../system/crashes/nemesis-run.ts';
 
 const EVERY_MS = 30;
 /** The number of acknowledged sends to wait for before each fault and after the last one. */

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'mocha';
 import { call, createUsers, type Account, type ApiResponse } from '../harness/users/accounts.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
 import { PASSWORD, PostgresUnderTest, buildUrl } from './postgres-under-test.ts';

@@ -6,7 +6,7 @@ import { round } from '../../bench/load/fleet.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from './stored-data.ts';
 import type { MigrationReport } from '../../services/recovery/migration/migrate-node.ts';
-import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
+import { BackupRunner, waitForExit } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres } from './external-postgres.ts';
 

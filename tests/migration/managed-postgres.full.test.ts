@@ -9,7 +9,7 @@ import { formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts'
 import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
 import { dumpAccounts } from '../../services/accounts/identity/adapters/accounts-dump.ts';
 import { Secret } from '../../platform/system/secret.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres, query } from './external-postgres.ts';
 

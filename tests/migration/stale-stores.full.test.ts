@@ -22,7 +22,7 @@ import { claimFileStore } from '../../services/recovery/ownership/file-store-gua
 import { openFileStore } from '../../services/recovery/ownership/open-file-store.ts';
 import { writeDatabaseOwner } from '../../services/recovery/inventory/ownership.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient, sha256 } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres, query } from './external-postgres.ts';

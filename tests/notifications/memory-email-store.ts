@@ -1,4 +1,4 @@
-/** The email store in memory. tests/system/email-store.full.test.ts checks the same behavior in PostgreSQL. */
+/** The email store in memory. tests/system/push/email-store.full.test.ts checks the same behavior in PostgreSQL. */
 import type { Clock } from '../../core/clock.ts';
 import type { EmailStore, MissedMessages } from '../../services/push/email/contract.ts';
 

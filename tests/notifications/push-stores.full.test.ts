@@ -13,7 +13,7 @@ import { PushTables } from '../../services/push/push-tables.ts';
 import { PUSH_REDIS } from '../../services/push/redis-unread-scripts.ts';
 import { RedisUnreadStore } from '../../services/push/redis-unread-store.ts';
 import { PushRedisCluster } from '../redis/push-redis.ts';
-import { IdentityFixture } from '../system/identity-fixture.ts';
+import { IdentityFixture } from '../system/accounts/identity-fixture.ts';
 import { testPushModel } from './push-model.ts';
 
 const SEEDS = 4;

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'mocha';
 import { Database } from '../../platform/database/database.ts';
 import { buildFilter } from '../../services/indexes/search/bloom-filter.ts';
 import { SearchTables } from '../../services/indexes/search/search-tables.ts';
-import { IdentityFixture } from '../system/identity-fixture.ts';
+import { IdentityFixture } from '../system/accounts/identity-fixture.ts';
 import { IndexedConversation, testIndexStore } from './index-store-contract.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import { MIGRATIONS, SCHEMA } from '../../services/indexes/search/search-schema.ts';

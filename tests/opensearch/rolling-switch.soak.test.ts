@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SeparateNodes } from '../cluster/separate-nodes.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
-import { searchIndexed } from '../system/search-indexing.ts';
+import { searchIndexed } from '../system/search/search-indexing.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { EngineUnderTest } from './engine-under-test.ts';
 

@@ -13,7 +13,7 @@ import { FakeOpenAi } from '../../services/team/assistant/testing/fake-openai.ts
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { AssistantUser } from '../assistant/assistant-user.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { createZip, ImportJobClient } from '../harness/users/import-job-client.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import type { Json } from '../harness/users/rest-user.ts';

@@ -11,7 +11,7 @@ import { PgUnreadStore } from '../../services/push/pg-unread-store.ts';
 import { MIGRATIONS, SCHEMA } from '../../services/push/push-schema.ts';
 import { RedisSwitch } from '../../services/push/redis-switch.ts';
 import { createUnreadState } from '../../services/push/testing/unread-store-contract.ts';
-import { useFreshIdentity } from '../system/identity-setup.ts';
+import { useFreshIdentity } from '../system/accounts/identity-setup.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
 import { readBadges, recount } from './unread-badges.ts';
 

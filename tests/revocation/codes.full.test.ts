@@ -1,8 +1,8 @@
 // @gate
 import { after, before, describe } from 'mocha';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
-import { IdentityFixture, type Node } from '../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD } from '../system/identity-setup.ts';
+import { IdentityFixture, type Node } from '../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, PASSWORD } from '../system/accounts/identity-setup.ts';
 import { describeWalkers } from './walker.ts';
 import { CODE_WALKERS } from './walkers/codes.ts';
 

@@ -7,8 +7,8 @@ import type { InviteTerms } from '../../services/accounts/identity/adapters/pg-i
 import { Administration } from '../../services/accounts/identity/administration.ts';
 import type { SignInResult } from '../../services/accounts/identity/contract.ts';
 import { MailError, type Email } from '../../services/accounts/identity/sign-in/email.ts';
-import type { IdentityFixture, Node } from '../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD } from '../system/identity-setup.ts';
+import type { IdentityFixture, Node } from '../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, PASSWORD } from '../system/accounts/identity-setup.ts';
 
 export const ZOE = 'zoe@example.org';
 

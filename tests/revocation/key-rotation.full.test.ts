@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
-import type { Node } from '../system/identity-fixture.ts';
-import { useFreshIdentity } from '../system/identity-setup.ts';
-import { assertRejected } from '../system/rejection.ts';
+import type { Node } from '../system/accounts/identity-fixture.ts';
+import { useFreshIdentity } from '../system/accounts/identity-setup.ts';
+import { assertRejected } from '../system/accounts/rejection.ts';
 import { describeWalkers } from './walker.ts';
 import { createVerifier, KEY_ROTATION_WALKERS, TTL_MS } from './walkers/key-rotation.ts';
 

@@ -14,7 +14,7 @@ import {
   type AccountLog,
   BackendPreload,
 } from '../../services/backend/server-api/backend-preload.ts';
-import { useFreshIdentity } from '../system/identity-setup.ts';
+import { useFreshIdentity } from '../system/accounts/identity-setup.ts';
 
 const WAIT = { reason: 'BACKEND_UNAVAILABLE' };
 const fail = () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'down'));

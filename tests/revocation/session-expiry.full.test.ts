@@ -12,9 +12,9 @@ import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { prepareLongSessions } from '../../services/accounts/identity/long-sessions.ts';
 import { buildExpiryNotice, createExpiryWalk } from '../../services/push/expired-sessions.ts';
 import { PushTables, type ClaimedDelivery } from '../../services/push/push-tables.ts';
-import { pruneSessions, toCaller, type Node } from '../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from '../system/identity-setup.ts';
-import { assertRejected } from '../system/rejection.ts';
+import { pruneSessions, toCaller, type Node } from '../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from '../system/accounts/identity-setup.ts';
+import { assertRejected } from '../system/accounts/rejection.ts';
 import { describeWalkers } from './walker.ts';
 import { EXPIRY_WALKERS, registerPhone, type PushContext } from './walkers/expired-sessions.ts';
 

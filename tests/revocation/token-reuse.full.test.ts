@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { beforeEach, describe, it } from 'mocha';
 import { DAY } from '../../core/units.ts';
-import { toCaller, type IdentitySlice, type Node } from '../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from '../system/identity-setup.ts';
-import { assertRejected } from '../system/rejection.ts';
+import { toCaller, type IdentitySlice, type Node } from '../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from '../system/accounts/identity-setup.ts';
+import { assertRejected } from '../system/accounts/rejection.ts';
 
 const MINUTE = 60_000;
 

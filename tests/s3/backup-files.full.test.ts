@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { PART_BYTES } from '../../services/media/ports.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';

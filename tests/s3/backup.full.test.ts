@@ -9,7 +9,7 @@ import { testBackupStorage } from '../../services/recovery/backup/adapters/backu
 // The AWS library sets a global when it is first loaded.
 import '../../services/recovery/backup/adapters/s3-storage.ts';
 import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';

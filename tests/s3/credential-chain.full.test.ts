@@ -15,7 +15,7 @@ import { MINUTE } from '../../core/units.ts';
 import { checkBucket } from '../../services/media/bucket-check.ts';
 import { parseS3Access } from '../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../platform/outbound/s3-client.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { createZip, ImportJobClient, makeAdmin } from '../harness/users/import-job-client.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { RestUser } from '../harness/users/rest-user.ts';

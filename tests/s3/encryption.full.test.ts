@@ -9,7 +9,7 @@ import { MIB } from '../../core/units.ts';
 import { PART_BYTES } from '../../services/media/ports.ts';
 import { getRelease } from '../../tools/releases.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
-import { testHeldExports } from '../system/held-exports-contract.ts';
+import { testHeldExports } from '../system/privacy/held-exports-contract.ts';
 import {
   countImported,
   createZip,

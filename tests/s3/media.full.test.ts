@@ -19,10 +19,10 @@ import { checkBucket } from '../../services/media/bucket-check.ts';
 import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
 import { S3Store } from '../../services/media/adapters/s3-store.ts';
 import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient, sha256, createRandomBytes } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { testUploadPieces } from '../system/upload-pieces-contract.ts';
+import { testUploadPieces } from '../system/media/upload-pieces-contract.ts';
 import { S3UnderTest, type S3Product } from './s3-under-test.ts';
 
 const MIB = 1024 * 1024;

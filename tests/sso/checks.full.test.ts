@@ -19,9 +19,9 @@ import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { ProviderChecks } from '../../services/accounts/identity/sign-in/provider-checks.ts';
 import type { ProviderIdentity } from '../../services/accounts/identity/sign-in/provider.ts';
 import { EXPIRED } from '../../services/push/push-tables.ts';
-import { toCaller, type Node } from '../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, useFreshIdentity } from '../system/identity-setup.ts';
-import { assertRejected } from '../system/rejection.ts';
+import { toCaller, type Node } from '../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, useFreshIdentity } from '../system/accounts/identity-setup.ts';
+import { assertRejected } from '../system/accounts/rejection.ts';
 import { SsoProvider } from './sso-provider.ts';
 import { CLIENT_SECRET, RETURN_URL } from './test-provider.ts';
 

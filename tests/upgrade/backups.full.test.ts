@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, it } from 'mocha';
 import { RELEASES } from '../../tools/releases.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { buildSettings, runDataset, startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';

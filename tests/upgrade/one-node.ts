@@ -5,8 +5,8 @@ import { afterEach, beforeEach, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import type { Release } from '../../tools/releases.ts';
-import { BackupRunner } from '../system/backup-runner.ts';
-import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
+import { startLoad, createRandom, type Load } from '../system/crashes/nemesis-run.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import {
   SEND_INTERVAL_MS,

@@ -12,7 +12,7 @@ import {
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { listReleasesSince, type Release } from '../../tools/releases.ts';
 import { query } from '../migration/external-postgres.ts';
-import { PUSH_TRAFFIC_ENV, PushTraffic } from '../system/push-traffic.ts';
+import { PUSH_TRAFFIC_ENV, PushTraffic } from '../system/push/push-traffic.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { RollingCluster } from './rolling-cluster.ts';

@@ -17,7 +17,7 @@ import type { TestClient } from '../../gateways/testing/test-client.ts';
 import { readCachedMap } from '../../platform/data-directory/map-cache.ts';
 import { getRelease } from '../../tools/releases.ts';
 import { WebUser } from '../scale/web-user.ts';
-import { createRandom, startLoad, type Load } from '../system/nemesis-run.ts';
+import { createRandom, startLoad, type Load } from '../system/crashes/nemesis-run.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { checkPresenceAndLists, connect } from './presence-probe.ts';
 import { RollingCluster } from './rolling-cluster.ts';

@@ -10,7 +10,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { createRandom } from '../system/nemesis-run.ts';
+import { createRandom } from '../system/crashes/nemesis-run.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { buildSettings, startVersion, WAIT_MS } from './upgrade-steps.ts';
 import type { Version } from './versions.ts';

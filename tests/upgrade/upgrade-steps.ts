@@ -12,7 +12,7 @@ import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/feat
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Release } from '../../tools/releases.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
-import { NEMESIS_ENV, assertGuarantees, type Load } from '../system/nemesis-run.ts';
+import { NEMESIS_ENV, assertGuarantees, type Load } from '../system/crashes/nemesis-run.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import type { Version } from './versions.ts';
 

@@ -65,7 +65,7 @@ describe('the selection by changed paths', () => {
   });
 
   it('takes a file that imports the change indirectly, even if @covers omits it', () => {
-    const files = [parseTestFile('tests/system/claims.full.test.ts', '// @covers cli/')];
+    const files = [parseTestFile('tests/system/accounts/claims.full.test.ts', '// @covers cli/')];
     const options = { root: ROOT, seconds: 100, durations: {}, requirements: {} };
     const selectFor = (path: string) =>
       selectByChanges(files, { ...options, changed: [path] }).selected;

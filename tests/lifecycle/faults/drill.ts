@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { waitFor, waitForSuccess } from '../../../core/testing/wait-for.ts';
-import { createRandom } from '../../system/nemesis-run.ts';
+import { createRandom } from '../../system/crashes/nemesis-run.ts';
 import { listDifferences } from '../differences.ts';
 import { observeFile, upload } from '../features/files.ts';
 import { assertLossReported } from '../health.ts';

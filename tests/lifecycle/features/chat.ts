@@ -10,7 +10,7 @@ import {
   type DeviceState,
 } from '../../compat/sdk-device.ts';
 import type { Json } from '../../harness/users/rest-user.ts';
-import { searchIndexed } from '../../system/search-indexing.ts';
+import { searchIndexed } from '../../system/search/search-indexing.ts';
 import { ANONYMOUS, TRACKED_WORD, WAIT, type Commit, type Feature, type User } from '../world.ts';
 
 const DAY_MS = 86_400_000;

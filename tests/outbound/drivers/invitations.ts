@@ -1,4 +1,4 @@
-/** The queue is in memory. tests/system/claims.full.test.ts checks the same behavior in PostgreSQL. */
+/** The queue is in memory. tests/system/accounts/claims.full.test.ts checks the same behavior in PostgreSQL. */
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
 import type { PgInviteQueue } from '../../../services/accounts/identity/adapters/pg-invite-queue.ts';

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { Caller } from '../../../services/accounts/identity/contract.ts';
 import type { PushTables } from '../../../services/push/push-tables.ts';
-import { toCaller, type Node } from '../../system/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD } from '../../system/identity-setup.ts';
+import { toCaller, type Node } from '../../system/accounts/identity-fixture.ts';
+import { CLIENT_ORIGIN, PASSWORD } from '../../system/accounts/identity-setup.ts';
 import type { Effect } from '../table.ts';
 import type { Walker } from '../walker.ts';
 

@@ -32,7 +32,7 @@ const EVENTS: Readonly<Record<string, (server: InvitingServer) => Promise<unknow
   },
   'Verifying its address': async (server) =>
     server.signUpWithEmail('zoe', ZOE, (await server.admin.createInvite(1)).code),
-  // system/restore-merge.full.test.ts runs this rule in a whole restore.
+  // system/backup/restore-merge.full.test.ts runs this rule in a whole restore.
   Restore: ({ node }) =>
     runTransaction(node.stores.database, async (session) => {
       for (const statement of [CREATE_NOTICES, ...MERGE_RULES.signup_codes.build({} as never)])

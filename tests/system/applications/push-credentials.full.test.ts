@@ -13,7 +13,7 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { FakeApns } from '../../../services/push/testing/fake-apns.ts';
 import { FakeFcm } from '../../../services/push/testing/fake-fcm.ts';
 import { createCertificate } from '../../outbound/mock-site.ts';
-import { BackupRunner } from '../backup-runner.ts';
+import { BackupRunner } from '../backup/backup-runner.ts';
 import { ApplicationsFixture, type TestApplication } from './fixture.ts';
 
 const WAIT = { timeoutMs: 60_000, intervalMs: 250 };

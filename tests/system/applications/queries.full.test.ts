@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'mocha';
 import { queryEmbedded } from '../../harness/written-rows.ts';
 import { parseId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { searchIndexed } from '../search-indexing.ts';
+import { searchIndexed } from '../search/search-indexing.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
 
 interface Page {

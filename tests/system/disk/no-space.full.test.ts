@@ -21,7 +21,7 @@ import { call, type ApiResponse } from '../../harness/users/accounts.ts';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
-import { assertStartFails } from '../lifecycle-checks.ts';
+import { assertStartFails } from '../process/lifecycle-checks.ts';
 import { isAlive, ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const MIB = 1 << 20;

@@ -10,8 +10,8 @@ import {
   NEMESIS_ENV,
   runNemesis,
   createRandom,
-} from '../nemesis-run.ts';
-import { buildInterposer } from '../power-cut.ts';
+} from '../crashes/nemesis-run.ts';
+import { buildInterposer } from './power-cut.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 describe('a machine that loses power under load (R016, R144, R210)', () => {

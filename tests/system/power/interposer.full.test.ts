@@ -1,5 +1,5 @@
 // @requires cc
-// @covers tests/system/power-cut.c
+// @covers tests/system/power/power-cut.c
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { buildInterposer } from '../power-cut.ts';
+import { buildInterposer } from './power-cut.ts';
 
 describe('the power-cut interposer', () => {
   const work = mkdtempSync(join(tmpdir(), 'parley-cut-'));

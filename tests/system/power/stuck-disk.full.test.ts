@@ -6,7 +6,7 @@ import { after, describe, it } from 'mocha';
 import { call } from '../../harness/users/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
-import { buildInterposer } from '../power-cut.ts';
+import { buildInterposer } from './power-cut.ts';
 import { isAlive, ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const DRAIN_DEADLINE_MS = 1500;

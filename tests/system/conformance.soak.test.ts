@@ -1,3 +1,0 @@
-/** The soak versions of the conformance tests: 140,000 random frames, and every case on each kind of server. */
-import './conformance-run.full.test.ts';
-import './conformance/bad-frames.full.test.ts';

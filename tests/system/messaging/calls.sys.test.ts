@@ -1,0 +1,272 @@
+/** The Calls methods (R243). Media is tested in tests/browser. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { CallState } from '@parley/sdk/calls';
+import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import { FakeWebPush } from '../../../services/push/testing/fake-web-push.ts';
+import { type Json, RestUser } from '../../harness/users/rest-user.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
+
+const server = new ServerUnderTest({
+  // Nothing connects to the TURN URL.
+  env: {
+    PARLEY_PUSH_PRIVATE: 'on',
+    PARLEY_TURN_URLS: 'turn:turn.invalid',
+    PARLEY_TURN_SECRET: randomUUID(),
+  },
+});
+const push = new FakeWebPush();
+/** Clients of 0.3.0 send this after every unanswered call. */
+const MISSED_CALL = {
+  text: { body: 'Missed voice call' },
+  custom: { schema: 'parley.call/1', data: btoa('missed voice 0') },
+};
+
+class CallUser extends RestUser {
+  participantId = randomUUID();
+
+  act(
+    action: string,
+    { conversationId, callId }: Partial<CallState>,
+    fields: Json = {},
+  ): Promise<Json> {
+    const body = { callId, participantId: this.participantId, ...fields };
+    return this.request('POST', `/v1/conversations/${conversationId}/call/${action}`, body);
+  }
+
+  async sendMessage(to: string, message: Json): Promise<Json> {
+    const body = { clientMessageId: randomUUID(), body: { message } };
+    const sent = await this.request('POST', `/v1/conversations/${to}/messages`, body);
+    assert.equal(sent['status'], 201, JSON.stringify(sent));
+    return sent;
+  }
+
+  async countUnread(conversationId: string): Promise<number> {
+    const { me } = await this.request('GET', `/v1/conversations/${conversationId}`);
+    return Number((me as Json)['unreadCount'] ?? 0);
+  }
+
+  async ring(to: string, fields: Json = {}): Promise<Json> {
+    const message = { text: { body: 'Started a call' }, ...fields };
+    const { conversationId, sequence } = await this.sendMessage(to, message);
+    this.participantId = randomUUID();
+    return this.act(
+      'join',
+      { conversationId: String(conversationId) },
+      { startSequence: sequence },
+    );
+  }
+
+  async listRings(): Promise<string[]> {
+    const { calls = [] } = await this.request('GET', '/v1/calls');
+    return (calls as CallState[]).map(({ ring = '' }) => ring);
+  }
+
+  async createGroup(users: readonly RestUser[], fields: Json = {}): Promise<string> {
+    const group = {
+      requestId: randomUUID(),
+      name: 'crew',
+      members: users.map(({ userId }) => userId),
+      ...fields,
+    };
+    return String((await this.request('POST', '/v1/conversations', group))['conversationId']);
+  }
+
+  async block({ userId }: RestUser): Promise<void> {
+    assert.equal(
+      (await this.request('PUT', `/v1/contacts/${userId}`, { state: 'blocked' }))['status'],
+      200,
+    );
+  }
+}
+
+const createUser = (): Promise<CallUser> =>
+  new CallUser(server.url, `u${randomUUID().slice(0, 8)}`).signUp();
+const createUsers = (): Promise<[CallUser, CallUser, CallUser]> =>
+  Promise.all([createUser(), createUser(), createUser()]);
+
+function getCall(response: Json): CallState {
+  assert.equal(response['status'], 200, JSON.stringify(response));
+  return response['call'] as CallState;
+}
+
+function assertRejected(response: Json, reason: string): void {
+  assert.match(JSON.stringify(response), new RegExp(`"${reason}"`));
+}
+
+async function assertExcluded(user: CallUser, call: CallState, reason: string): Promise<void> {
+  assertRejected(await user.act('join', call), reason);
+  assertRejected(await user.act('heartbeat', call), reason);
+  assertRejected(
+    await user.act('signal', call, { recipientId: call.callId, payload: 'x' }),
+    reason,
+  );
+  assert.deepEqual(await user.listRings(), []);
+}
+
+describe('calls', () => {
+  before(() => Promise.all([server.start(), push.start()]));
+  after(() => Promise.all([server.remove(), push.stop()]));
+
+  it('rings all devices, also by push, and lets only one answer', async () => {
+    const [ana, bo] = await createUsers();
+    const phone = new CallUser(server.url, bo.name);
+    const { tokens } = await phone.request('POST', '/v1/auth/login', {
+      username: bo.name,
+      password: 'a long password',
+    });
+    phone.token = String((tokens as Json)['accessToken']);
+    await bo.registerPush(push.subscribe());
+    const call = getCall(await ana.ring(`direct:${bo.userId}`));
+    const { payload } = await waitFor(() =>
+      push.taken.find((each) => each.payload['kind'] === 'call'),
+    );
+    assert.deepEqual(payload, {
+      kind: 'call',
+      conversationId: call.conversationId,
+      title: ana.name,
+      body: 'Incoming call',
+    });
+    assert.deepEqual(await phone.listRings(), ['ringing']);
+    for (const user of [ana, bo])
+      assert.equal((await user.act('heartbeat', call))['turn'], undefined);
+    const { username } = (await bo.act('join', call))['turn'] as Json;
+    assert.ok(parseInt(String(username), 10) <= Date.now() / 1000 + 600);
+    await waitFor(() => push.taken.find((each) => each.payload['kind'] === 'read'));
+    assert.deepEqual(await phone.listRings(), ['']);
+    assertRejected(await phone.act('join', call), 'VERSION_CONFLICT');
+    await phone.act('leave', call, { participantId: '' });
+    assert.equal((await ana.act('leave', call))['endedBy'], ana.participantId);
+    assertRejected(await phone.act('join', call), 'MESSAGE_UNKNOWN');
+  });
+
+  it('rings nobody in a channel, and lists the call for every member, also a later one', async () => {
+    const [ana, bo, late] = await createUsers();
+    await bo.registerPush(push.subscribe());
+    const conversationId = await ana.createGroup([bo], { name: ana.name, channel: true });
+    const call = getCall(await ana.ring(conversationId, { silent: true }));
+    assert.equal(call.silent, true);
+    assert.deepEqual([await bo.listRings(), await late.listRings()], [[''], []]);
+    await late.request('POST', `/v1/channels/${conversationId}:join`, {});
+    await waitFor(async () => (await late.listRings()).length === 1, 'the call of the new member');
+    assert.equal(getCall(await late.act('join', call)).participants?.length, 2);
+    for (const user of [ana, late]) await user.act('leave', call);
+    assert.deepEqual(await bo.listRings(), []);
+
+    await ana.sendMessage(conversationId, MISSED_CALL);
+    assert.equal(await bo.countUnread(conversationId), 0);
+    await ana.sendText(conversationId, 'after the call');
+    const listPushes = (): Json[] =>
+      push.taken
+        .map(({ payload }) => payload)
+        .filter((each) => each['conversationId'] === conversationId);
+    await waitFor(() => listPushes().length > 0, 'the push for the later message');
+    assert.match(JSON.stringify(listPushes()[0]), /after the call/);
+  });
+
+  it('rings a private group of nine but not of ten, and reports a missed call only if it rang', async () => {
+    const [ana, bo, tenth] = await createUsers();
+    const others = await Promise.all(Array.from({ length: 7 }, createUser));
+    for (const [members, ring, unread] of [
+      [[bo, ...others], 'ringing', 1],
+      [[bo, tenth, ...others], '', 0],
+    ] as const) {
+      const conversationId = await ana.createGroup(members);
+      const call = getCall(await ana.ring(conversationId, { silent: true }));
+      assert.deepEqual(await bo.listRings(), [ring]);
+      await ana.act('leave', call);
+      await ana.sendMessage(conversationId, MISSED_CALL);
+      assert.equal(await bo.countUnread(conversationId), unread);
+    }
+  });
+
+  it('does not ring in a DM that is muted until a time', async () => {
+    const [ana, bo] = await createUsers();
+    const { conversationId } = await ana.sendText(`direct:${bo.userId}`, 'hello');
+    const mute = { muteUntilMs: Date.now() + 3_600_000 };
+    await bo.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, mute);
+    getCall(await ana.ring(`direct:${bo.userId}`));
+    assert.deepEqual(await bo.listRings(), ['']);
+  });
+
+  it('reports busy and declined calls', async () => {
+    const [ana, bo, cy] = await createUsers();
+    const call = getCall(await ana.ring(`direct:${bo.userId}`));
+    assert.equal(getCall(await cy.ring(`direct:${ana.userId}`)).endReason, 'busy');
+    await bo.act('leave', call, { participantId: '' });
+    assert.equal(getCall(await ana.act('heartbeat', call)).endReason, 'declined');
+  });
+
+  it('merges simultaneous calls, and admits six participants', async () => {
+    const owner = await createUser();
+    const members = [...(await createUsers()), ...(await createUsers())];
+    const group = await owner.createGroup(members);
+    const calls = await Promise.all(members.map(async (user) => getCall(await user.ring(group))));
+    assert.equal(new Set(calls.map(({ callId }) => callId)).size, 1);
+    assertRejected(await owner.ring(group), 'GROUP_FULL');
+  });
+
+  it('excludes strangers, removed members and members who act as another participant', async () => {
+    const [ana, bo, stranger] = await createUsers();
+    const call = getCall(await ana.ring(await ana.createGroup([bo])));
+    await assertExcluded(stranger, call, 'CONVERSATION_UNKNOWN');
+    getCall(await bo.act('join', call));
+    const { participantId } = ana;
+    assertRejected(
+      await bo.act('signal', call, { participantId, recipientId: participantId, payload: 'x' }),
+      'MESSAGE_UNKNOWN',
+    );
+    await bo.act('leave', call, { participantId });
+    await ana.request('DELETE', `/v1/conversations/${call.conversationId}/members/${bo.userId}`);
+    assert.deepEqual(getCall(await ana.act('heartbeat', call)).participants, call.participants);
+    await assertExcluded(bo, call, 'NOT_A_MEMBER');
+  });
+
+  it('separates users after a block, in a direct call and in a group', async () => {
+    const [ana, bo] = await createUsers();
+    const group = await ana.createGroup([bo]);
+    const direct = getCall(await ana.ring(`direct:${bo.userId}`));
+    const call = getCall(await ana.ring(group));
+    getCall(await bo.act('join', call));
+    await ana.block(bo);
+    assert.deepEqual(getCall(await ana.act('heartbeat', call)).participants, call.participants);
+    assertRejected(await bo.act('join', call), 'BLOCKED');
+    await ana.act('leave', call);
+    await assertExcluded(bo, direct, 'BLOCKED');
+    getCall(await bo.ring(group));
+    assert.deepEqual(await ana.listRings(), []);
+  });
+
+  it('rings only with the caller’s own message, not in a muted chat, and at a limited rate', async () => {
+    const [ana, bo] = await createUsers();
+    const conversationId = await ana.createGroup([bo]);
+    const { sequence } = await bo.sendText(conversationId, 'hello');
+    for (const startSequence of [0, 1, sequence, 99])
+      assertRejected(
+        await ana.act('join', { conversationId }, { startSequence }),
+        'MESSAGE_UNKNOWN',
+      );
+    await bo.request('PATCH', `/v1/conversations/${conversationId}/me`, { notify: 'none' });
+    for (let i = 0; i < 10; i++) getCall(await ana.ring(conversationId));
+    assert.deepEqual(await bo.listRings(), ['']);
+    assertRejected(await ana.ring(conversationId), 'RATE_LIMITED');
+    ana.participantId = randomUUID();
+    assertRejected(await ana.act('join', { conversationId }), 'RATE_LIMITED');
+  });
+
+  it('accepts a start message once, and not after posting is limited to admins', async () => {
+    const [ana, bo] = await createUsers();
+    const conversationId = await ana.createGroup([bo]);
+    const start = ({ sequence }: Json): Promise<Json> =>
+      bo.act('join', { conversationId }, { startSequence: sequence, participantId: randomUUID() });
+    const first = await bo.sendText(conversationId, 'first');
+    const second = await bo.sendText(conversationId, 'second');
+    getCall(await start(first));
+    assertRejected(await start(first), 'MESSAGE_UNKNOWN');
+    await ana.request('PATCH', `/v1/conversations/${conversationId}`, {
+      conversation: { settings: { history: 'all', send: 'admins', add: 'admins' } },
+    });
+    assertRejected(await start(second), 'ROLE_REQUIRED');
+  });
+});

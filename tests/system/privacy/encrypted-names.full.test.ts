@@ -1,0 +1,174 @@
+// @covers services/accounts/identity platform/database
+/** Tests that names, contacts and device names are encrypted at rest in PostgreSQL but are still searchable (R115). */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'mocha';
+import type { PgStores } from '../../../services/accounts/identity/adapters/pg-stores.ts';
+import type { Caller } from '../../../services/accounts/identity/contract.ts';
+import type { Identity } from '../../../services/accounts/identity/identity.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
+import { toCaller } from '../accounts/identity-fixture.ts';
+import { captureRejection, assertRejected } from '../accounts/rejection.ts';
+
+/** The names used by the two users below. They must not appear in PostgreSQL in any letter case or encoding. */
+const SECRETS = ['marisol', 'quetzal', 'fjordtelefon', 'vandaag vrij'];
+
+describe('names in PostgreSQL', () => {
+  const fixture = useFreshIdentity();
+
+  interface Deployment {
+    readonly identity: Identity;
+    readonly stores: PgStores;
+    readonly sql: (text: string) => Promise<Record<string, unknown>[]>;
+    /** Returns the secrets that an attacker would find in stolen database files. */
+    readonly found: () => Promise<string[]>;
+  }
+
+  async function createDeployment(): Promise<Deployment> {
+    const target = await fixture.bench.createDatabase();
+    const { identity, stores } = await fixture.bench.createNode(target);
+    const sql: Deployment['sql'] = (text) => fixture.bench.query(target, text);
+    const found = async (): Promise<string[]> => {
+      await sql('checkpoint');
+      const tables = ['users', 'user_words', 'devices', 'contacts', 'reports'];
+      const files = await sql(
+        `select pg_relation_filepath(c.oid) as path, pg_relation_size(c.oid) as bytes from pg_class c
+          join pg_index i on i.indexrelid = c.oid or i.indrelid = c.oid
+          where i.indrelid = any(array['${tables.join("','")}']::regclass[])`,
+      );
+      const texts = files
+        .filter(({ bytes }) => Number(bytes) > 0)
+        .map(({ path }) => readFileSync(join(fixture.bench.dataDir, 'postgres', String(path))))
+        .map((bytes) => bytes.toString('latin1').toLowerCase());
+      assert.ok(texts.length > 3);
+      return SECRETS.filter((secret) => texts.some((text) => text.includes(secret)));
+    };
+    return { identity, stores, sql, found };
+  }
+
+  async function users({ identity }: Deployment): Promise<{ ann: Caller; bob: Caller }> {
+    const [ann, bob] = await Promise.all(
+      [
+        { username: 'marisol', displayName: 'Marisol Quetzal' },
+        { username: 'bob', displayName: 'Bob' },
+      ].map(async (names) => {
+        const device = { name: 'Fjordtelefon', platform: 'Fjordtelefon' };
+        const made = await identity.signUp({ ...names, password: PASSWORD, device }, CLIENT_ORIGIN);
+        return toCaller(made.tokens);
+      }),
+    );
+    assert.ok(ann !== undefined && bob !== undefined);
+    await identity.updateMe(ann, { statusText: 'Vandaag vrij' });
+    return { ann, bob };
+  }
+
+  /** Runs the checks that must pass whether or not the names are encrypted. */
+  async function isWhole({ identity }: Deployment, ann: Caller, bob: Caller): Promise<void> {
+    const find = async (query: string): Promise<string[]> =>
+      (await identity.searchUsers(bob, { query })).map(({ username }) => username);
+    for (const query of ['m', 'mari', 'marisol', 'Quetz', 'quetzal marisol'])
+      assert.deepEqual(await find(query), ['marisol'], query);
+    assert.deepEqual([await find('arisol'), await find('marisolx')], [[], []]);
+    const user = await identity.getUser(bob, ann.userId);
+    assert.deepEqual(
+      [user.username, user.displayName, user.statusText],
+      ['marisol', 'Marisol Quetzal', 'Vandaag vrij'],
+    );
+    const devices = (await identity.listDevices(ann)).map(({ name }) => name);
+    const sessions = (await identity.listSessions(ann)).map(({ platform }) => platform);
+    assert.deepEqual(
+      [devices, sessions].map((all) => all.includes('Fjordtelefon')),
+      [true, true],
+    );
+    await identity.logIn({ username: 'marisol', password: PASSWORD }, CLIENT_ORIGIN);
+    const other = { username: 'marisol', password: 'another password' };
+    await assertRejected(identity.signUp(other, CLIENT_ORIGIN), 'USERNAME_TAKEN');
+    await assertRejected(identity.updateMe(bob, { username: 'marisol' }), 'USERNAME_TAKEN');
+  }
+
+  it('are unreadable for a new account, but still fully searchable', async () => {
+    const fresh = await createDeployment();
+    await fresh.stores.beginNameEncryption();
+    const { ann, bob } = await users(fresh);
+    await fresh.identity.setContact(bob, ann.userId, 'friend');
+    await isWhole(fresh, ann, bob);
+    assert.deepEqual(await fresh.found(), []);
+    const [contact] = await fresh.sql('select * from contacts');
+    const columns = JSON.stringify(contact);
+    const uuid = String(
+      (await fresh.sql('select user_id from users order by user_id'))[0]?.['user_id'],
+    );
+    assert.ok(uuid.length === 36 && !columns.includes(ann.userId));
+  });
+
+  it('are encrypted in the background for existing accounts, with no effect on users', async () => {
+    const old = await createDeployment();
+    const { ann, bob } = await users(old);
+    await isWhole(old, ann, bob);
+    assert.deepEqual(await old.found(), SECRETS);
+    await old.stores.beginNameEncryption();
+    await isWhole(old, ann, bob);
+    // A node that still assumes the old format discovers the new one on its first write.
+    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'sealed');
+    await isWhole(old, ann, bob);
+    assert.deepEqual(await old.found(), []);
+    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'nothing');
+  });
+
+  it('are written in the new form even by a node that has not been notified of the switch', async () => {
+    const target = await fixture.bench.createDatabase();
+    const [one, other] = [
+      await fixture.bench.createNode(target),
+      await fixture.bench.createNode(target),
+    ];
+    await one.stores.beginNameEncryption();
+    const request = { username: 'late', password: PASSWORD, displayName: 'Late Comer' };
+    const { tokens } = await other.identity.signUp(request, CLIENT_ORIGIN);
+    await other.identity.updateMe(toCaller(tokens), { displayName: 'Later Comer' });
+    const [row] = await fixture.bench.query(target, 'select username, display_name from users');
+    assert.deepEqual(row, { username: null, display_name: '' });
+    assert.equal((await one.identity.getUser(toCaller(tokens), 'me')).displayName, 'Later Comer');
+  });
+
+  it('do not use up an invite when they are already taken, whether encrypted or not', async () => {
+    const { stores, identity } = await createDeployment();
+    await identity.signUp({ username: 'early', password: PASSWORD }, CLIENT_ORIGIN);
+    await stores.beginNameEncryption();
+    const node = await fixture.bench.createNodeOnPool(stores, { signup: 'invite' });
+    const inviteCode = await node.identity.createSignupCode(1);
+    const signUp = (username: string, password: string): Promise<unknown> =>
+      node.identity.signUp({ username, password, inviteCode }, CLIENT_ORIGIN);
+    await assertRejected(signUp('early', 'another password'), 'USERNAME_TAKEN');
+    await signUp('later', PASSWORD);
+    await assertRejected(signUp('latest', PASSWORD), 'SIGNUP_CLOSED');
+  });
+
+  it('are decrypted only for prefix matches when an operator searches many accounts', async () => {
+    const { stores, identity, sql } = await createDeployment();
+    const signUp = (username: string, displayName: string): Promise<unknown> =>
+      identity.signUp({ username, displayName, password: PASSWORD }, CLIENT_ORIGIN);
+    await signUp('early', 'Eva Müller');
+    await stores.beginNameEncryption();
+    await signUp('ann.m', 'Ann Müller');
+    // Insert rows that would cause an error if the search tried to decrypt them.
+    await sql(`insert into users (user_id, password_hash, kind, display_name, search_text, profile_pic_url, status,
+        status_text, reads_privacy, last_seen_privacy, created_at, updated_at, version, sealed, beginnings)
+      select gen_random_uuid(), '', 'person', '', '', '', '', '', '', '', now(), now(), 1, 'damaged', '{}'
+      from generate_series(1, 10000)`);
+    const found = async (search: string): Promise<string[]> => {
+      const page = { after: undefined, limit: 50, disabledOnly: false, search };
+      return (await stores.administration.listUsers(page)).map((user) => user.username).toSorted();
+    };
+    assert.deepEqual(await found('mull'), ['ann.m', 'early']);
+    for (const search of ['ann.m', 'ann mue']) assert.deepEqual(await found(search), ['ann.m']);
+    for (const search of ['nobody', '%']) assert.deepEqual(await found(search), []);
+  });
+
+  it('cannot be decrypted with another key file, and startup reports this', async () => {
+    const target = await fixture.bench.createDatabase();
+    await fixture.bench.createNode(target);
+    const foreign = fixture.bench.createNode(target, {}, new Uint8Array(32).fill(8));
+    assert.match((await captureRejection(foreign)).message, /a different key file/);
+  });
+});

@@ -1,0 +1,134 @@
+// @requires linux
+// @covers platform/system/background-marking server/threads/heap-flags server/threads/large-heaps tools/node-version
+/** Background marking relies on undocumented behavior of V8. This file checks that behavior on each listed version. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import { CHECKED_VERSIONS, type MarkingState } from '../../../platform/system/background-marking.ts';
+import { installNode } from '../../install/node-binary.ts';
+import { BackupRunner } from '../backup/backup-runner.ts';
+import { findRepeatedSeeds } from './random-seeds.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
+
+/** Both are relative to the size of the live heap. */
+interface Collection {
+  readonly heapSize: number;
+  /** The share that helper threads had marked before the final pause. The heap's thread marks the rest, in steps or in that pause. */
+  readonly helperShare: number;
+}
+
+const PROGRAM = join(import.meta.dirname, 'large-heap-program.ts');
+const LIVE_MB_MIN = 200;
+const WAIT_MS = 120_000;
+
+/** Returns the full collections of the large heap, from V8's trace. `load` holds the program's arguments. */
+async function collect(node: string, state: MarkingState, load: number[]): Promise<Collection[]> {
+  const { stdout, stderr } = await promisify(execFile)(
+    node,
+    ['--no-warnings', '--expose-gc', PROGRAM, ...load.map(String)],
+    { maxBuffer: Infinity, timeout: WAIT_MS },
+  );
+  // V8 reports an unknown flag here.
+  assert.equal(stderr, state);
+  const found: { beforeMb: number; afterMb: number; helperMb: number }[] = [];
+  const helperKb = new Map<string, number>();
+  for (const [, heap = '', line = ''] of stdout.matchAll(/^\[\d+:(0x\w+)\S* (.*)/gm)) {
+    const [, kb] = /Schedule: .*concurrent (\d+)KB/.exec(line) ?? [];
+    if (kb !== undefined) helperKb.set(heap, Number(kb));
+    const [, before, remaining] = /Mark-Compact.*? ([\d.]+) \(.*? -> ([\d.]+) /.exec(line) ?? [];
+    if (remaining === undefined) continue;
+    const helperMb = (helperKb.get(heap) ?? 0) / 1024;
+    found.push({ beforeMb: Number(before), afterMb: Number(remaining), helperMb });
+    helperKb.delete(heap);
+  }
+  const large = found.filter(({ afterMb }) => afterMb >= LIVE_MB_MIN);
+  const liveMb = Math.min(...large.map(({ afterMb }) => afterMb));
+  // The program forces the first collection, and another can be running when the trace starts.
+  const collections = large.slice(-Number(load[1]));
+  assert.ok(large.length > collections.length, `too few collections: ${JSON.stringify(found)}`);
+  return collections.map(({ beforeMb, helperMb }) => ({
+    heapSize: beforeMb / liveMb,
+    helperShare: helperMb / liveMb,
+  }));
+}
+
+describe('background marking', function () {
+  this.timeout(2 * WAIT_MS);
+  let folder = '';
+  before(() => void (folder = mkdtempSync(join(tmpdir(), 'parley-marking-'))));
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  it('is checked on every Node version that package.json names', () => {
+    const manifest = readFileSync(join(import.meta.dirname, '../../../package.json'), 'utf8');
+    const { engines } = JSON.parse(manifest) as { engines: { node: string } };
+    assert.deepEqual(
+      [22, ...Object.values(CHECKED_VERSIONS).map(({ node }) => node)],
+      engines.node.split('||').map((range) => Number(/\d+/.exec(range)?.[0])),
+    );
+  });
+
+  it('is not applied with Node 22, which it would crash', async () => {
+    const node = join(installNode(folder, '22'), 'node');
+    await collect(node, 'unchecked', [40_000, 1, 0]);
+  });
+
+  for (const { node: major } of Object.values(CHECKED_VERSIONS))
+    describe(`with Node ${major}`, () => {
+      let node = '';
+      before(() => void (node = join(installNode(folder, String(major)), 'node')));
+
+      it('leaves nine tenths of the marking of a large heap to a helper thread', async () => {
+        const collections = await collect(node, 'active', [1500, 3, 0]);
+        const [, median = 0] = collections.map((one) => one.helperShare).toSorted((a, b) => a - b);
+        assert.ok(median > 0.9, JSON.stringify(collections));
+      });
+
+      it('bounds the heap while busy threads compete with the helper', async () => {
+        const collections = await collect(node, 'active', [40_000, 2, 3]);
+        const isBounded = collections.every(({ heapSize }) => heapSize < 2.5);
+        assert.ok(isBounded, JSON.stringify(collections));
+      });
+
+      it('leaves random numbers and hash seeds random, unlike the same flag at launch', async () => {
+        assert.deepEqual(await findRepeatedSeeds(node), {
+          state: 'active',
+          hashSeeds: 10,
+          repeated: [],
+        });
+        const { repeated } = await findRepeatedSeeds(node, ['--predictable']);
+        assert.equal(repeated.length, 11);
+      });
+    });
+
+  describe('in a server', () => {
+    const ballast = `if (process.argv[1]?.includes('gateway-thread'))
+      globalThis.ballast = Array.from({ length: 160 }, () => Array(2 ** 17).fill(0.5));`;
+    const LARGE = {
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(ballast).replaceAll("'", '%27')}`,
+    };
+    const server = new ServerUnderTest({});
+    const readState = async (): Promise<string | undefined> =>
+      /background marking is (.*)/.exec(
+        (await new BackupRunner(server).run(['doctor'])).output,
+      )?.[1];
+    after(() => server.remove());
+
+    it('starts when a heap is large, and doctor says so', async () => {
+      await server.start(LARGE, WAIT_MS);
+      const isActive = (): boolean => server.log.includes('background marking started');
+      await waitFor(isActive, () => server.log, { timeoutMs: WAIT_MS });
+      assert.equal(await readState(), 'active');
+      await server.stop();
+    });
+
+    it('can be turned off', async () => {
+      await server.start({ ...LARGE, PARLEY_BACKGROUND_MARKING: 'off' }, WAIT_MS);
+      assert.equal(await readState(), 'turned off');
+    });
+  });
+});
