@@ -1,15 +1,13 @@
 /** The server under load, either started in a separate process with a fresh directory or specified by URL. */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getLaunch, getNodeArguments } from '../../tests/harness/checkout.ts';
 import { copyFolder, measureDiskBytes } from '../../tests/harness/machine.ts';
 import type { Cluster } from '../../tests/harness/cluster-process.ts';
-import { waitForReadyUrl } from '../../tests/harness/ready-line.ts';
 import { LOAD_SETTINGS } from '../../tests/harness/settings.ts';
+import { ServerUnderTest } from '../../tests/harness/server-under-test.ts';
 
 export interface ServerUnderLoad {
   readonly url: string;
@@ -78,16 +76,16 @@ export async function startServer(
   parent: string = tmpdir(),
   template?: string,
 ): Promise<StartedServer> {
-  const root = mkdtempSync(join(parent, 'parley-bench-'));
-  const directory = join(root, 'data');
-  if (template !== undefined) copyFolder(template, root);
-  let running = await spawnServer(directory, env);
-  const end = async (signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {
-    if (running.child.exitCode !== null || running.child.signalCode !== null) return;
-    const exited = once(running.child, 'exit');
-    running.child.kill(signal);
-    await exited;
+  const server = new ServerUnderTest({ defaults: LOAD_SETTINGS, env, parent, printsLog: true });
+  const directory = server.dataDir;
+  server.command = [getLaunch().node, ...getNodeArguments('server/main.ts')];
+  if (template !== undefined) copyFolder(template, server.root);
+  const measureStart = async (): Promise<number> => {
+    const began = performance.now();
+    await server.start();
+    return Math.round(performance.now() - began);
   };
+  const readyMs = await measureStart();
   const runJsonCommand = async <T>(command: readonly string[]): Promise<T> => {
     const args = [
       ...getNodeArguments('tools/parley.ts'),
@@ -99,53 +97,31 @@ export async function startServer(
     const { stdout } = await promisify(execFile)(process.execPath, args);
     return JSON.parse(stdout) as T;
   };
-  const { url, readyMs } = running;
+  const { url } = server;
   return {
     url,
     webSocketUrls: [await fetchWebSocketUrl(url)],
     nodeUrls: [url],
     get pid() {
-      return running.child.pid;
+      return server.pid;
     },
     dataDir: directory,
     readyMs,
     bytesOnDisk: () => measureStoreBytes(directory),
     restart: async (signal) => {
-      await end(signal);
-      running = await spawnServer(directory, env);
-      return running.readyMs;
+      await (signal === 'SIGKILL' ? server.kill() : server.stop());
+      return measureStart();
     },
     createServiceToken: async (scope) => {
       const made = ['token', 'create', '--name', 'bench', '--scope', scope];
       return (await runJsonCommand<{ readonly text: string }>(made)).text;
     },
     runJsonCommand,
-    shutDown: () => end('SIGTERM'),
-    stop: async () => {
-      await end('SIGTERM');
-      rmSync(root, { recursive: true, force: true });
-    },
+    shutDown: async () => void (await server.stop()),
+    stop: () => server.remove(),
   };
 }
 
-async function spawnServer(
-  directory: string,
-  env: Readonly<Record<string, string>>,
-): Promise<{ readonly child: ChildProcess; readonly url: string; readonly readyMs: number }> {
-  const began = performance.now();
-  const child = spawn(getLaunch().node, getNodeArguments('server/main.ts'), {
-    env: {
-      ...process.env,
-      UV_THREADPOOL_SIZE: '16',
-      ...LOAD_SETTINGS,
-      PARLEY_DATA_DIR: directory,
-      ...env,
-    },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const url = await waitForReadyUrl(child);
-  return { child, url, readyMs: Math.round(performance.now() - began) };
-}
 
 /** Returns the size in bytes of a node's message state and of its log. */
 export function measureStoreBytes(dataDir: string): {

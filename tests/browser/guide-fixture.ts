@@ -10,7 +10,8 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseBlocks, ROOT } from '../manual/blocks.ts';
 import { Backend } from '../system/server-api/backend.ts';
-import { RunningServer, type ServerEnv } from './running-server.ts';
+import type { ServerEnv } from '../harness/settings.ts';
+import { RunningServer } from './running-server.ts';
 
 export const GUIDE = 'add-chat-to-your-app.md';
 

@@ -1,4 +1,4 @@
-/** A real server in its own process, which tests can start, kill and restart on the same data. */
+/** A real server in its own process, which tests and benchmarks can start, kill and restart on the same data. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -10,23 +10,34 @@ import { listChildProcesses } from '../../core/testing/child-processes.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readProcessState } from '../../platform/data-directory/process-state.ts';
+import { TEST_SETTINGS, type ServerEnv } from './settings.ts';
 
-const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
+export const SERVER_MAIN: string = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
+const LOG_CHARS_MAX = 64 * 1024;
 
 export interface ServerUnderTestOptions {
-  /** Extra settings to apply on top of the test defaults. */
-  readonly env?: Readonly<Record<string, string>>;
+  /** One of the sets in settings.ts. The default is `TEST_SETTINGS`. */
+  readonly defaults?: ServerEnv;
+  /** Extra settings to apply on top of the defaults. A function receives the URL that the server will have. */
+  readonly env?: ServerEnv | ((url: string) => ServerEnv);
   /** An alternative start command: a program and its arguments. */
   readonly program?: readonly string[];
   /** A wrapper command that execs Node, such as one that enters a namespace. */
   readonly within?: readonly string[];
+  /** The folder in which to create `root`. The default is the system's temporary folder. */
+  readonly parent?: string;
+  /** Runs the server in `root` instead of this process's working directory. */
+  readonly runsInRoot?: boolean;
+  /** Passes the server's standard error through instead of keeping it in `log`. */
+  readonly printsLog?: boolean;
+  readonly logCharsMax?: number;
 }
 
 export class ServerUnderTest {
   /** Contains the data directory, the key file next to it, and any files that a test adds. */
-  readonly root: string = mkdtempSync(join(tmpdir(), 'parley-sys-'));
-  readonly dataDir: string = join(this.root, 'data');
-  readonly #env: Readonly<Record<string, string>>;
+  readonly root: string;
+  readonly dataDir: string;
+  readonly #options: ServerUnderTestOptions;
   /** The command to use the next time the server starts. Upgrade tests point this at another version. */
   command: readonly string[];
   #child: ChildProcess | undefined;
@@ -36,8 +47,11 @@ export class ServerUnderTest {
   url = '';
 
   constructor(options: ServerUnderTestOptions = {}) {
-    this.#env = options.env ?? {};
-    this.command = [...(options.within ?? []), process.execPath, ...(options.program ?? [MAIN])];
+    const { within = [], program = [SERVER_MAIN], parent = tmpdir() } = options;
+    this.#options = options;
+    this.root = mkdtempSync(join(parent, 'parley-sys-'));
+    this.dataDir = join(this.root, 'data');
+    this.command = [...within, process.execPath, ...program];
   }
 
   get pid(): number {
@@ -54,26 +68,20 @@ export class ServerUnderTest {
     return this.#log;
   }
 
-  /**
-   * The PARLEY_ variables to start the server with. It uses free ports, except that the HTTP port stays the same across
-   * restarts.
-   */
-  get settings(): Readonly<Record<string, string>> {
+  /** The variables to start the server with. Unless they name another HTTP port, it stays the same across restarts. */
+  get settings(): ServerEnv {
+    const { defaults = TEST_SETTINGS, env } = this.#options;
+    const port = this.url === '' ? this.#firstPort : new URL(this.url).port;
     return {
-      PARLEY_HTTP_PORT: this.url === '' ? this.#firstPort : new URL(this.url).port,
-      PARLEY_WS_PORT: '0',
-      PARLEY_GRPC_PORT: '0',
+      PARLEY_HTTP_PORT: port,
       PARLEY_DATA_DIR: this.dataDir,
-      PARLEY_LOG_LEVEL: 'info',
-      PARLEY_PASSWORD_MEMORY_KIB: '64',
-      PARLEY_WAL_SEGMENT_BYTES: String(8 * 1024 * 1024),
-      PARLEY_WAL_RESERVE_BYTES: String(1024 * 1024),
-      ...this.#env,
+      ...defaults,
+      ...(typeof env === 'function' ? env(`http://127.0.0.1:${port}`) : env),
     };
   }
 
   /** Starts the server and waits for the ready line. */
-  async start(more: Readonly<Record<string, string>> = {}, deadlineMs?: number): Promise<void> {
+  async start(more: ServerEnv = {}, deadlineMs?: number): Promise<void> {
     if (this.url === '') this.#firstPort = String(await findFreePort());
     const child = this.spawn(more);
     try {
@@ -84,12 +92,14 @@ export class ServerUnderTest {
   }
 
   /** Starts the server without waiting for it to be ready. */
-  spawn(more: Readonly<Record<string, string>> = {}): ChildProcess {
+  spawn(more: ServerEnv = {}): ChildProcess {
     this.#log = '';
+    const { runsInRoot, printsLog, logCharsMax = LOG_CHARS_MAX } = this.#options;
     const [program = '', ...words] = this.command;
     const child = spawn(program, words, {
+      cwd: runsInRoot ? this.root : undefined,
       env: { ...process.env, UV_THREADPOOL_SIZE: '16', ...this.settings, ...more },
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: ['ignore', 'pipe', printsLog ? 'inherit' : 'pipe'],
     });
     this.#child = child;
     this.#readyLine = '';
@@ -97,7 +107,7 @@ export class ServerUnderTest {
       this.#readyLine += bytes.toString();
     });
     child.stderr?.on('data', (bytes: Buffer) => {
-      this.#log = (this.#log + bytes.toString()).slice(-64 * 1024);
+      this.#log = (this.#log + bytes.toString()).slice(-logCharsMax);
     });
     return child;
   }

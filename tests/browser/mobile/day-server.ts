@@ -10,7 +10,8 @@ import type { Browser, Page } from 'playwright-core';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 import { type Caller, logIn } from '../api.ts';
-import { RunningServer, type ServerEnv } from '../running-server.ts';
+import type { ServerEnv } from '../../harness/settings.ts';
+import { RunningServer } from '../running-server.ts';
 import * as web from '../user-actions.ts';
 import { connectPhones } from './phone-network.ts';
 

@@ -2,10 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
-import { fileURLToPath } from 'node:url';
-import type { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { type ServerUnderTest, SERVER_MAIN } from '../../harness/server-under-test.ts';
 
-const MAIN = fileURLToPath(new URL('../../../server/main.ts', import.meta.url));
 const END_DEADLINE_MS = 30_000;
 
 export interface ExitResult {
@@ -21,7 +19,7 @@ export function runUntilExit(
   flags: readonly string[] = [],
   below: readonly string[] = [],
 ): Promise<ExitResult> {
-  const [program = '', ...args] = [...below, process.execPath, MAIN, ...flags];
+  const [program = '', ...args] = [...below, process.execPath, SERVER_MAIN, ...flags];
   const child = spawn(program, args, {
     env: { ...process.env, UV_THREADPOOL_SIZE: '16', ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
