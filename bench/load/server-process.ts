@@ -1,13 +1,12 @@
 /** The server under load, either started in a separate process with a fresh directory or specified by URL. */
-import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { getLaunch, getNodeArguments } from '../../tests/harness/checkout.ts';
 import { copyFolder, measureDiskBytes } from '../../tests/harness/machine.ts';
 import type { Cluster } from '../../tests/harness/cluster-process.ts';
 import { LOAD_SETTINGS } from '../../tests/harness/settings.ts';
 import { ServerUnderTest } from '../../tests/harness/server-under-test.ts';
+import { execParley } from '../../tests/harness/cli.ts';
 
 export interface ServerUnderLoad {
   readonly url: string;
@@ -87,14 +86,7 @@ export async function startServer(
   };
   const readyMs = await measureStart();
   const runJsonCommand = async <T>(command: readonly string[]): Promise<T> => {
-    const args = [
-      ...getNodeArguments('tools/parley.ts'),
-      ...command,
-      '--json',
-      '--data-dir',
-      directory,
-    ];
-    const { stdout } = await promisify(execFile)(process.execPath, args);
+    const { stdout } = await execParley([...command, '--json', '--data-dir', directory]);
     return JSON.parse(stdout) as T;
   };
   const { url } = server;

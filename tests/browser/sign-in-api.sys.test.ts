@@ -1,8 +1,5 @@
 /** Tests SSO, email sign-in and 2FA through the SDK against a real server. sign-in.full.test.ts does the same in a browser. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { createAuth, signInWays, wantedStep } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import { TOTP } from 'otpauth';
@@ -10,8 +7,8 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { SsoProvider } from '../sso/sso-provider.ts';
 import { Inbox } from '../harness/peers/inbox.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { execParley } from '../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse battery';
 
 describe('signing in without a browser', () => {
@@ -52,8 +49,7 @@ describe('signing in without a browser', () => {
       return ((await auth.askSignedIn('GET', '/v1/users/me')) as { userId: string }).userId;
     };
     const unlink = async (user: string): Promise<string> => {
-      const args = [PARLEY, '--data-dir', server.dataDir, 'user', 'unlink', user];
-      return (await promisify(execFile)(process.execPath, args)).stderr;
+      return (await execParley(['--data-dir', server.dataDir, 'user', 'unlink', user])).stderr;
     };
     const eli = await signInAs('eli', 'eli@harbour.example');
     const fin = await signInAs('fin', 'fin@harbour.example');

@@ -1,9 +1,6 @@
 /** Writes the workspace in slack-workspace.ts as a Slack export, and imports it with the real command. */
-import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { CLEAN_ENV } from '../harness/clean-env.ts';
 import type { RunningServer } from './running-server.ts';
 import { drawChart, ROLLOUT_CSV } from './slack-mock.ts';
@@ -17,8 +14,8 @@ import {
   TITLES,
   USERNAMES,
 } from './slack-workspace.ts';
+import { execParley } from '../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const START_S = Math.floor(Date.now() / 1000) - 24 * 3600 - 10;
 const POST_INTERVAL_S = 600;
 const FILES = {
@@ -40,9 +37,7 @@ export async function importSlackExport(
   const folder = join(dataDir, '../slack');
   const csv = join(dataDir, '../people.csv');
   await writeSlackExport(folder);
-  const { stdout, stderr } = await promisify(execFile)(
-    process.execPath,
-    [PARLEY, 'import', folder, '--existing', 'same', '--links', csv, ...options],
+  const { stdout, stderr } = await execParley(['import', folder, '--existing', 'same', '--links', csv, ...options],
     { env: { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir } },
   );
   const rows = readFileSync(csv, 'utf8').matchAll(/^(\w+),.*(\?[^\s,]+)/gm);

@@ -11,7 +11,7 @@ import type { ClusterShard } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { BackupRunner, type CliResult } from '../system/backup/backup-runner.ts';
+import { type CliResult, CliRunner } from '../harness/cli.ts';
 import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
@@ -81,7 +81,7 @@ export class BackedUpCluster {
   }
 
   attempt(id: number, args: readonly string[], more: Settings = {}): Promise<CliResult> {
-    return new BackupRunner(this.node(id)).run(args, more);
+    return new CliRunner(this.node(id)).run(args, more);
   }
 
   /** Returns everything that the command printed, and fails unless it succeeds. */

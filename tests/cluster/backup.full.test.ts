@@ -9,7 +9,8 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
 import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
 import { BackupStore, getPartPath } from '../../services/recovery/backup/backup-store.ts';
-import { BackupRunner, waitForExit } from '../system/backup/backup-runner.ts';
+import { waitForExit } from '../harness/cli.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { BackedUpCluster, CONVERSATIONS, WAIT } from './backed-up-cluster.ts';
 
 const BROKERS = [2, 3, 4, 5];

@@ -1,10 +1,9 @@
 /** Starts real edges, and connects clients through them. */
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { PARLEY } from '../harness/cli.ts';
 
-export const PARLEY: string = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 export function createEdge(env: Readonly<Record<string, string>> = {}): ServerUnderTest {
   return new ServerUnderTest({ program: [PARLEY, 'start'], env: { PARLEY_ROLES: 'edge', ...env } });

@@ -12,14 +12,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { getLaunch, getNodeArguments } from './checkout.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForReadyUrl } from './ready-line.ts';
 import { LOAD_SETTINGS } from './settings.ts';
+import { PARLEY, runParley } from './cli.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const STOP_WITH_PARENT =
   '--import=data:text/javascript,process.once("disconnect",()=>process.kill(process.pid))';
 const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
@@ -164,14 +162,10 @@ export class ClusterProcess implements Cluster {
 
   async runCommand({ id }: ClusterNode, command: readonly string[]): Promise<string> {
     const dataDir = join(this.dataDir, `node-${id}`);
-    const child = spawn(process.execPath, [PROGRAM, '--data-dir', dataDir, ...command], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
-    const code = child.exitCode;
+    const { code, out, output } = await runParley(['--data-dir', dataDir, ...command]);
     if (code !== 0)
-      throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}`);
-    return output;
+      throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}:\n${output}`);
+    return out;
   }
 
   async addNodes(on: ClusterNode, count: number): Promise<ClusterNode[]> {
@@ -188,7 +182,7 @@ export class ClusterProcess implements Cluster {
     const dataDir = join(this.#root, `joined-${id}`);
     const log = openSync(`${dataDir}.log`, 'a');
     // Linux shares CPU time between sessions. The initial nodes have their own, so the new node needs one too.
-    const child = spawn(getLaunch().node, [STOP_WITH_PARENT, PROGRAM, 'start', '--join', code], {
+    const child = spawn(getLaunch().node, [STOP_WITH_PARENT, PARLEY, 'start', '--join', code], {
       env: { ...this.#env, PARLEY_DATA_DIR: dataDir },
       stdio: ['ignore', 'pipe', log, 'ipc'],
       detached: true,

@@ -6,7 +6,7 @@ import { round } from '../../bench/load/fleet.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
 import { fillServer } from './stored-data.ts';
 import type { MigrationReport } from '../../services/recovery/migration/migrate-node.ts';
-import { BackupRunner, waitForExit } from '../system/backup/backup-runner.ts';
+import { waitForExit, CliRunner } from '../harness/cli.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres } from './external-postgres.ts';
 
@@ -14,7 +14,7 @@ type Measurement = Record<'megabytes' | 'rows' | 'files' | 'seconds' | 'peakRssM
 
 async function measure(megabytes: number): Promise<Measurement> {
   const server = new ServerUnderTest({ env: { ...LOAD_SETTINGS, PARLEY_RATE_LIMITS: 'off' } });
-  const cli = new BackupRunner(server);
+  const cli = new CliRunner(server);
   const postgres = new ExternalPostgres();
   try {
     const [url] = await Promise.all([postgres.create('bench'), server.start()]);

@@ -32,7 +32,8 @@ import {
 } from '../log-engines/snapshot-fixture.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
-import { BackupRunner, waitForExit } from '../system/backup/backup-runner.ts';
+import { waitForExit } from '../harness/cli.ts';
+import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { assertStartFails } from '../system/process/lifecycle-checks.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

@@ -2,7 +2,6 @@
  * Node processes in three simulated regions. Region 1 has the leaders and the PostgreSQL primary, and region 2 has a
  * synchronous standby. All traffic between regions is delayed, including database queries and replication.
  */
-import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +16,7 @@ import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { PASSWORD, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
+import { runParley } from '../harness/cli.ts';
 
 export const ROUND_TRIP_MS = 80;
 export const PATIENT = { timeoutMs: 300_000 };
@@ -87,16 +87,9 @@ export class RegionCluster {
     await standby?.promote();
   }
 
-  runDoctor(): Promise<string> {
-    const args = [
-      ...getNodeArguments('tools/parley.ts'),
-      '--data-dir',
-      this.nodes[1]?.dataDir ?? '',
-      'doctor',
-    ];
-    return new Promise((done) =>
-      execFile(process.execPath, args, (_, out, errors) => done(errors + out)),
-    );
+  async runDoctor(): Promise<string> {
+    const { out, output } = await runParley(['--data-dir', this.nodes[1]?.dataDir ?? '', 'doctor']);
+    return output + out;
   }
 
   async remove(): Promise<void> {

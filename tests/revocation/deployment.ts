@@ -1,9 +1,6 @@
 /** A running server or cluster with a local mail server, identity provider and push service. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import pg from 'pg';
 import { toUuid } from '../../platform/database/rows.ts';
 import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
@@ -13,8 +10,8 @@ import { CLEAN_ENV } from '../harness/clean-env.ts';
 import { APP_JWT_SETTINGS } from '../system/server-api/app-jwt.ts';
 import { SsoProvider } from '../sso/sso-provider.ts';
 import { Inbox } from '../harness/peers/inbox.ts';
+import { execParley } from '../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const RETURN_URL = 'http://localhost/sign-in';
 export const STAFF_GROUP = 'staff';
 
@@ -92,8 +89,7 @@ export class Deployment {
   }
 
   runCommand(...words: string[]): Promise<{ stdout: string; stderr: string }> {
-    const args = [PARLEY, ...words, '--data-dir', this.#nodes?.dataDir ?? assert.fail()];
-    return promisify(execFile)(process.execPath, args, { env: CLEAN_ENV });
+    return execParley([...words, '--data-dir', this.#nodes?.dataDir ?? assert.fail()], { env: CLEAN_ENV });
   }
 
   /** Runs a statement whose `$1` is the user. Use it to make work due without waiting. */

@@ -1,9 +1,6 @@
 /** A server whose users come from an identity provider, with a mail server and a push service. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { toUuid } from '../../platform/database/rows.ts';
@@ -15,8 +12,8 @@ import { newUsername, toSession, type Session } from '../revocation/subject.ts';
 import { Inbox } from '../harness/peers/inbox.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { FormBrowser, RETURN_URL, type Employee, type TestProvider } from './test-provider.ts';
+import { execParley } from '../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 export class Company {
   readonly inbox: Inbox = new Inbox();
@@ -77,7 +74,7 @@ export class Company {
 
   async run(...args: string[]): Promise<string> {
     const env = { ...CLEAN_ENV, ...this.server.settings };
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [PARLEY, ...args], {
+    const { stdout, stderr } = await execParley(args, {
       env,
     });
     return stdout + stderr;

@@ -1,8 +1,5 @@
 /** A server for the mobile app's scenarios, and the users on the other side. */
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { type Client, createClient } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
@@ -14,8 +11,8 @@ import type { ServerEnv } from '../../harness/settings.ts';
 import { RunningServer } from '../running-server.ts';
 import * as web from '../user-actions.ts';
 import { connectPhones } from './phone-network.ts';
+import { execParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 export interface Person extends Caller {
   readonly username: string;
@@ -84,7 +81,7 @@ export class DayServer extends RunningServer {
   /** Runs a `parley` command on this server, and returns its output. */
   async run(...args: string[]): Promise<string> {
     const env = { ...process.env, PARLEY_DATA_DIR: this.dataDir };
-    return (await promisify(execFile)(process.execPath, [PARLEY, ...args], { env })).stdout;
+    return (await execParley(args, { env })).stdout;
   }
 
   /** Calls a method of `AdminService`. The first call signs up an admin. */

@@ -1,14 +1,12 @@
 /** Drives an import job through the same HTTP routes as the console. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { ZipFile } from 'yazl';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import type { Json, RestUser } from './rest-user.ts';
+import { execParley } from '../cli.ts';
 
 export interface JobJson {
   readonly jobId: string;
@@ -27,11 +25,9 @@ export interface JobJson {
   };
 }
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 export async function makeAdmin(dataDir: string, username: string): Promise<void> {
-  const args = [PARLEY, '--data-dir', dataDir, 'user', 'role', username, 'admin'];
-  await promisify(execFile)(process.execPath, args, { env: CLEAN_ENV });
+  await execParley(['--data-dir', dataDir, 'user', 'role', username, 'admin'], { env: CLEAN_ENV });
 }
 
 /** Buffers are stored without compression, and other values as compressed JSON. */

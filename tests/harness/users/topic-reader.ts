@@ -1,12 +1,8 @@
 /** A test service that reads topics over REST. */
-import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { ServerUnderTest } from '../server-under-test.ts';
+import { execParley } from '../cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
-const run = promisify(execFile);
 
 export interface Event {
   readonly eventId: string;
@@ -25,8 +21,7 @@ export interface EventPage {
 
 export async function createServiceToken(server: ServerUnderTest, scope: string): Promise<string> {
   const made = ['token', 'create', '--name', 'reader', '--scope', scope, '--json'];
-  const args = [PARLEY, ...made, '--data-dir', server.dataDir];
-  const { stdout } = await run(process.execPath, args);
+  const { stdout } = await execParley([...made, '--data-dir', server.dataDir]);
   return String((JSON.parse(stdout) as Record<string, unknown>)['text']);
 }
 
@@ -36,7 +31,7 @@ export async function addWebhook(
   topic: string,
 ): Promise<void> {
   const added = ['webhook', 'add', url, '--topic', topic, '--from', 'earliest'];
-  await run(process.execPath, [PARLEY, ...added, '--data-dir', server.dataDir]);
+  await execParley([...added, '--data-dir', server.dataDir]);
 }
 
 export class TopicReader {

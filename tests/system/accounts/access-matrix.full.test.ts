@@ -6,11 +6,8 @@
  * its allowed callers are declared.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readdirSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { DescFile, DescMethod, DescMethodUnary } from '@bufbuild/protobuf';
 import { after, before, describe, it } from 'mocha';
 import { createTransports } from '../../../conformance/transports/all.ts';
@@ -27,9 +24,9 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { ConversationsService } from '../../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { AuthService } from '../../../proto/gen/parley/client/v1/users_pb.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
 const GENERATED = new URL('../../../proto/gen/parley/client/v1/', import.meta.url);
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const TOKEN_MS = 30_000;
 
 /** The owner's resources, which other users try to access. */
@@ -408,7 +405,7 @@ describe('the access matrix', () => {
     const [ann] = (await users.create(1)) as [Account];
     const { username, password, refreshToken } = ann;
     const operator = (...words: string[]): Promise<unknown> =>
-      promisify(execFile)(process.execPath, [PARLEY, 'user', ...words, username], {
+      execParley(['user', ...words, username], {
         env: { ...process.env, ...server.settings },
       });
     await operator('disable');

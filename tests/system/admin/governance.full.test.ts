@@ -2,17 +2,14 @@
 // @no-rerun
 /** Tests administering a running server over HTTP with an account or a token, and checks the resulting audit log entries. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { AdminService } from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse';
 const PAGE = 'https://console.example';
 
@@ -47,8 +44,7 @@ describe('the operator API over HTTP and the audit log', () => {
 
   async function parley(...args: string[]): Promise<string> {
     const env = { ...CLEAN_ENV, ...server.settings };
-    const flags = ['--disable-warning=ExperimentalWarning', PARLEY, ...args];
-    const { stdout } = await promisify(execFile)(process.execPath, flags, { env });
+    const { stdout } = await execParley(args, { env });
     return stdout.trim();
   }
 

@@ -2,18 +2,16 @@
 // @no-rerun
 /** Sets up a public server, reviews sign-ups and removes spammers through the admin API and the CLI. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { type Json, RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { runParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'a long password';
 
 describe('a public server', () => {
@@ -44,12 +42,10 @@ describe('a public server', () => {
   }
   const callAdmin = (method: string, body: Json = {}): Promise<Json> =>
     call(ana, `POST /parley.admin.v1.AdminService/${method}`, body);
-  const parley = (...args: string[]): Promise<string> =>
-    new Promise((done) => {
-      execFile(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args], (_, out, log) =>
-        done(out + log),
-      );
-    });
+  const parley = async (...args: string[]): Promise<string> => {
+    const { out, output } = await runParley(['--data-dir', server.dataDir, ...args]);
+    return out + output;
+  };
   const create = async (user: RestUser, name: string, more = {}): Promise<string> =>
     String(
       (

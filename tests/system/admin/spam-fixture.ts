@@ -1,13 +1,10 @@
 /** A server with spam protection, an admin, and a channel of people whom no other account knows. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { RestUser, type Json } from '../../harness/users/rest-user.ts';
+import { execParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 export class SpamUser extends RestUser {
   /** Calls a method over Connect. A rejection throws the response body. */
@@ -64,8 +61,7 @@ export class SpamFixture {
   }
 
   async parley(...args: string[]): Promise<string> {
-    const command = [PARLEY, '--data-dir', this.server.dataDir, ...args];
-    return (await promisify(execFile)(process.execPath, command)).stdout;
+    return (await execParley(['--data-dir', this.server.dataDir, ...args])).stdout;
   }
 }
 

@@ -11,7 +11,8 @@ import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { checkHistory } from '../../checker/chat-checker.ts';
 import type { HistoryEvent } from '../../checker/history.ts';
-import { BackupRunner, waitForExit } from './backup-runner.ts';
+import { waitForExit } from '../../harness/cli.ts';
+import { BackupRunner } from './backup-runner.ts';
 import {
   COMMITS_MIN,
   waitForCommits,

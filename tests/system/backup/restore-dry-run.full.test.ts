@@ -12,7 +12,8 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../../platform/postgres/embedded-postgres.ts';
 import { isPostgresOn, readPostmaster } from '../../../platform/postgres/postmaster.ts';
 import { readProcessState } from '../../../platform/data-directory/process-state.ts';
-import { BackupRunner, waitForExit, type CliResult } from './backup-runner.ts';
+import { waitForExit, type CliResult } from '../../harness/cli.ts';
+import { BackupRunner } from './backup-runner.ts';
 import { createRandomBytes, type Json, MediaClient } from '../../harness/users/media-client.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 

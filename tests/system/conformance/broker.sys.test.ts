@@ -1,12 +1,11 @@
 // @no-rerun
 /** Tests broker.v1 for internal services, and the state after a node dies. */
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import {
   credentials,
   loadPackageDefinition,
@@ -27,9 +26,9 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUsers, type Account } from './accounts.ts';
 import { closeAfterEach, goOnline, createApiClient, textContent } from './transports.ts';
 import { useDedicatedServer } from './shared-server.ts';
+import { execParley } from '../../harness/cli.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const PARLEY = join(ROOT, 'tools/parley.ts');
 const PUBLISHED = 600;
 const WINDOW = 32;
 
@@ -69,8 +68,7 @@ describe('conformance of broker.v1, including a node crash', () => {
   const address = (): string => `127.0.0.1:${settings['PARLEY_GRPC_PORT'] ?? ''}`;
   const token = async (name: string, ...scopes: string[]): Promise<string> => {
     const made = ['token', 'create', '--name', name, '--scope', ...scopes];
-    const args = [PARLEY, '--data-dir', server().dataDir, ...made];
-    const { stdout } = await promisify(execFile)(process.execPath, args);
+    const { stdout } = await execParley(['--data-dir', server().dataDir, ...made]);
     return stdout.trim();
   };
   const broker = (): BrokerClient => createBrokerClient(address());
@@ -197,9 +195,7 @@ describe('conformance of broker.v1, including a node crash', () => {
       return answer.error?.info.reason ?? 'committed';
     };
     const operate = (command: string): Promise<unknown> =>
-      promisify(execFile)(process.execPath, [
-        PARLEY,
-        '--data-dir',
+      execParley(['--data-dir',
         server().dataDir,
         'user',
         command,

@@ -1,9 +1,6 @@
 // @no-rerun
 /** Tests the features that a real server provides for encrypted conversations even though it only sees ciphertext. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { type Client, type Conversation, createClient, memoryStore } from '@parley/sdk';
 import { type Auth, botCredential, createAuth } from '@parley/sdk/auth';
 import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
@@ -15,11 +12,11 @@ import { createUser } from '../conformance/accounts.ts';
 import { MediaClient, createRandomBytes, type Json } from '../../harness/users/media-client.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
 /** The interface that the client uses to decrypt rows. */
 type EncryptionPort = ReturnType<EndToEnd['connect']>;
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const WELCOME = Buffer.from('0001000300010000', 'hex');
 const SCHEME = { scheme: 'parley.mls', version: 1 };
 
@@ -248,9 +245,9 @@ describe('encrypted conversations', () => {
     await waitFor(() => laptop.e2ee.state.get().recoveryProblem === 'invalidated', 'the rotation');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);
 
-    const args = [PARLEY, 'user', 'reset-password', account.username, '--json'];
+    const args = ['user', 'reset-password', account.username, '--json'];
     const env = { ...CLEAN_ENV, ...server.settings };
-    const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+    const { stdout } = await execParley(args, { env });
     account.password = String((JSON.parse(stdout) as Json)['password']);
     const [tablet, fresh] = await signIn('locked');
     assert.deepEqual(await tablet.e2ee.keyHolders(), []);
@@ -287,7 +284,7 @@ describe('encrypted conversations', () => {
   it('admit a bot with keys to a group, where it can read from joining until removal', async () => {
     const env = { ...process.env, ...server.settings };
     const parley = (...words: string[]): Promise<{ stdout: string }> =>
-      promisify(execFile)(process.execPath, [PARLEY, ...words], { env });
+      execParley(words, { env });
     await parley('bot', 'add', 'echo');
     const token = (await parley('bot', 'token', 'echo')).stdout.trim();
     const { userId } = await botCredential({ url: server.url, token })();

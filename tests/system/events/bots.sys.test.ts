@@ -4,17 +4,17 @@
  * can be removed.
  */
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createHmac, randomUUID } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../harness/users/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SECRET = 'a secret of the operator';
@@ -81,9 +81,7 @@ describe('bots', () => {
 
   async function parley(...words: string[]): Promise<string> {
     const env = { ...process.env, ...server.settings };
-    const { stdout } = await promisify(execFile)(
-      process.execPath,
-      [`${ROOT}/tools/parley.ts`, ...words],
+    const { stdout } = await execParley(words,
       { env },
     );
     return stdout.trim();

@@ -5,7 +5,6 @@
  * often its stream is interrupted.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,6 +24,7 @@ import { findFreePort } from '../../../core/testing/free-port.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { createUsers } from '../conformance/accounts.ts';
 import { useDedicatedServer } from '../conformance/shared-server.ts';
+import { execParley } from '../../harness/cli.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const MESSAGES = 10_000;
@@ -70,8 +70,7 @@ describe('retries of broker.v1.Publish', () => {
 
   before(async () => {
     const create = ['token', 'create', '--name', 'shop', '--scope', 'broker,act_as'];
-    const args = [join(ROOT, 'tools/parley.ts'), '--data-dir', server().dataDir, ...create];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { env: CLEAN_ENV });
+    const { stdout } = await execParley(['--data-dir', server().dataDir, ...create], { env: CLEAN_ENV });
     metadata.set('authorization', `Bearer ${stdout.trim()}`);
     client = connect(`127.0.0.1:${settings['PARLEY_GRPC_PORT']}`);
   });

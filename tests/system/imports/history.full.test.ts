@@ -5,20 +5,18 @@
  * can import another's export.
  */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { readLines, readText } from '../../../platform/system/file-text.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import type { Json } from '../../harness/users/media-client.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { PARLEY, spawnParley, waitForExit } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
-const QUIET = '--disable-warning=ExperimentalWarning';
 const PASSWORD = 'correct horse battery';
 const START_S = 1_500_000_000;
 /** Startup can take this long on a busy machine. */
@@ -74,19 +72,15 @@ describe('imported history', function () {
 
   function begin(server: ServerUnderTest, args: readonly string[]): ChildProcess {
     const env = { ...CLEAN_ENV, ...server.settings };
-    return spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
+    return spawnParley(args, { env });
   }
 
   async function parley(
     server: ServerUnderTest,
     ...args: readonly string[]
   ): Promise<CommandResult> {
-    const child = begin(server, args);
-    let [out, output] = ['', ''];
-    child.stdout?.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr?.on('data', (bytes: Buffer) => (output += bytes.toString()));
-    await waitForClose(child);
-    return { status: child.exitCode, out, output };
+    const { code, out, output } = await waitForExit(begin(server, args));
+    return { status: code, out, output };
   }
 
   async function call(line: string, token = '', body?: object): Promise<Json> {

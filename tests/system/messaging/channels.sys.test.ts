@@ -1,11 +1,8 @@
 // @no-rerun
 /** Tests the channel directory, its access rules and default channels against a real server. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
@@ -13,8 +10,8 @@ import { readText } from '../../../platform/system/file-text.ts';
 import { type Json, RestUser } from '../../harness/users/rest-user.ts';
 import { Backend, createServiceToken } from '../server-api/backend.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 describe('channels', () => {
   const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off' } });
@@ -31,7 +28,7 @@ describe('channels', () => {
   after(() => server.remove());
 
   const parley = (...args: string[]): Promise<{ stdout: string }> =>
-    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args]);
+    execParley(['--data-dir', server.dataDir, ...args]);
   const post = (name: string, more = {}, user = ann): Promise<Json> =>
     user.request('POST', '/v1/conversations', {
       requestId: randomUUID(),

@@ -18,10 +18,10 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { runProgram } from '../../run-program.ts';
-import { BackupRunner } from '../backup/backup-runner.ts';
 import { createUser } from '../conformance/accounts.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { CliRunner } from '../../harness/cli.ts';
 
 describe('a server', () => {
   const server = new ServerUnderTest({
@@ -38,7 +38,7 @@ describe('a server', () => {
   after(() => server.remove());
 
   async function parley(...args: readonly string[]): Promise<string> {
-    const { code, out, output } = await new BackupRunner(server).run(args);
+    const { code, out, output } = await new CliRunner(server).run(args);
     assert.equal(code, 0, output);
     return out;
   }

@@ -2,11 +2,8 @@
 // @no-rerun
 /** Tests account erasure, message retention and legal holds on a real server. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { decodeId, encodeUuid } from '../../../core/ids.ts';
@@ -17,9 +14,8 @@ import { readText } from '../../../platform/system/file-text.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import type { Json } from '../../harness/users/media-client.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { PARLEY, runParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
-const QUIET = '--disable-warning=ExperimentalWarning';
 const PASSWORD = 'correct horse battery';
 const ERASED_MS = 8_000;
 
@@ -84,12 +80,7 @@ describe('privacy', () => {
 
   async function parley(...args: readonly string[]): Promise<{ out: string; output: string }> {
     const env = { ...CLEAN_ENV, ...server.settings };
-    const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
-    let [out, output] = ['', ''];
-    child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
-    await once(child, 'close');
-    return { out, output };
+    return runParley(args, { env });
   }
 
   async function sql(text: string): Promise<Record<string, unknown>[]> {

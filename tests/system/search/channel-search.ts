@@ -6,11 +6,11 @@ import { after, before, it } from 'mocha';
 import { fetchMetric } from '../../harness/metrics-page.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';
-import { BackupRunner } from '../backup/backup-runner.ts';
 import { MediaClient, type Json } from '../../harness/users/media-client.ts';
 import { searchIndexed, suspendIndexing } from './search-indexing.ts';
 import { Backend, createServiceToken } from '../server-api/backend.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { CliRunner } from '../../harness/cli.ts';
 
 interface Hit {
   readonly conversationId: string;
@@ -59,7 +59,7 @@ class SearchFixture {
     ];
     const file = `${this.server.root}/history.jsonl`;
     writeFileSync(file, lines.map((line) => JSON.stringify(line)).join('\n'));
-    const result = await new BackupRunner(this.server).run(['import', file, '--existing', 'same']);
+    const result = await new CliRunner(this.server).run(['import', file, '--existing', 'same']);
     assert.equal(result.code, 0, result.output);
     const { conversations } = await this.ana.requestOk('GET /v1/conversations');
     for (const { name, conversationId } of conversations as Json[])
@@ -194,7 +194,7 @@ function testAccess(fixture: SearchFixture): void {
 
   it('finds a channel for users and bots, but not for guests and application users', async () => {
     const { ana, bob, ids } = fixture;
-    const cli = new BackupRunner(server);
+    const cli = new CliRunner(server);
     const runJson = async (...args: string[]): Promise<Json> =>
       JSON.parse((await cli.run([...args, '--json'])).out) as Json;
     const { code } = await ana.requestOk(`POST /v1/conversations/${ids.get('open3')}/invites`, {});

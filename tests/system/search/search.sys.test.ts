@@ -1,7 +1,6 @@
 /** Tests message search on a real server: the index follows the log, and the log is authoritative. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { encodeUuid } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
@@ -19,8 +18,8 @@ import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { IdentityFixture } from '../accounts/identity-fixture.ts';
 import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { PARLEY } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 interface SignInResponse {
   readonly user_id: string;

@@ -1,16 +1,12 @@
 /** A minimal application backend, which calls the server-side API over REST. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { execParley } from '../../harness/cli.ts';
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 export async function createServiceToken(server: ServerUnderTest, scopes: string): Promise<string> {
   const command = ['token', 'create', '--name', 'backend', '--scope', scopes];
-  const args = [PARLEY, '--data-dir', server.dataDir, ...command];
-  return (await promisify(execFile)(process.execPath, args)).stdout.trim();
+  return (await execParley(['--data-dir', server.dataDir, ...command])).stdout.trim();
 }
 
 export class Backend {

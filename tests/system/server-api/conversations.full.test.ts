@@ -6,7 +6,6 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
@@ -19,6 +18,7 @@ import { RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { TopicReader } from '../../harness/users/topic-reader.ts';
 import { Backend, createServiceToken } from './backend.ts';
+import { PARLEY } from '../../harness/cli.ts';
 
 interface Group {
   conversationId: string;
@@ -41,7 +41,6 @@ interface History {
   users: Record<string, string>;
 }
 
-const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 
 let server: ServerUnderTest;
 let backend: Backend;
