@@ -1,6 +1,8 @@
 /** The scenarios that need PostgreSQL servers and other test fixtures. Each is a program in tests/. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { AgainstOptions } from '../compare/against.ts';
 import { getLaunch, getNodeArguments } from '../../tests/harness/checkout.ts';
@@ -36,7 +38,10 @@ export function runPrimaryLoad({ seconds }: BenchOptions): Promise<Report> {
 }
 
 export function runBackupScale({ megabytes }: BenchOptions): Promise<Report> {
-  return runProgram('tests/system/backup/backup-bench.ts', [megabytes]);
+  const path = 'tests/system/backup/backup-bench.ts';
+  // `--against` can name an older checkout, which has the program in the parent folder.
+  const isOlder = !existsSync(join(getLaunch().root, path));
+  return runProgram(isOlder ? 'tests/system/backup-bench.ts' : path, [megabytes]);
 }
 
 export function runMigration({ megabytes }: BenchOptions): Promise<Report> {
