@@ -288,6 +288,14 @@ describe('architecture', () => {
     );
   });
 
+  it('keeps the test harness independent of the tests and benchmarks that use it', () => {
+    const offending = sources
+      .filter(({ path }) => isInside(path, 'tests/harness'))
+      .flatMap(({ imports }) => imports)
+      .filter(({ to }) => isInside(to, 'tests', 'bench') && !isInside(to, 'tests/harness'));
+    assert.deepEqual(offending, []);
+  });
+
   it('has no import cycles, including type-only imports', () => {
     const graph = buildGraph(
       local.filter(({ kind }) => kind !== 'dynamic'),
