@@ -2,7 +2,10 @@
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
 import { getCodec, type Plain } from '../../proto/codec.ts';
-import { ServerFrameSchema, type ServerFrame } from '../../proto/gen/parley/client/v1/session_pb.ts';
+import {
+  ServerFrameSchema,
+  type ServerFrame,
+} from '../../proto/gen/parley/client/v1/session_pb.ts';
 
 type Frame = Plain<ServerFrame>;
 

@@ -114,7 +114,6 @@ export async function startServer(
   };
 }
 
-
 /** Returns the size in bytes of a node's message state and of its log. */
 export function measureStoreBytes(dataDir: string): {
   readonly state: number;

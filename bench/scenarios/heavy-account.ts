@@ -7,7 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { WebSocket } from 'ws';
 import { getCodec } from '../../proto/codec.ts';
-import { ClientFrameSchema, ServerFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
+import {
+  ClientFrameSchema,
+  ServerFrameSchema,
+} from '../../proto/gen/parley/client/v1/session_pb.ts';
 import {
   createDevices,
   createGroup,

@@ -8,7 +8,14 @@ import { invariant } from '../../core/invariant.ts';
 import type { Link } from '../../core/link.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { ROUTES_FLAG } from '../../core/record-flags.ts';
-import { RECORD, forEachRecord, kindAt, positionAt, requestAt, type Slab } from '../../core/record.ts';
+import {
+  RECORD,
+  forEachRecord,
+  kindAt,
+  positionAt,
+  requestAt,
+  type Slab,
+} from '../../core/record.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { mapParallel } from '../../tests/harness/users/accounts.ts';
 

@@ -4,7 +4,12 @@ import { round, runLoads, type Measurements, type Timing } from '../load/fleet.t
 import type { SendLoad } from '../load/load.ts';
 import { computeMedians } from '../compare/medians.ts';
 import type { BenchOptions, Report } from '../options.ts';
-import { toDirectTarget, FLUSH_ROUND_SECONDS, waitForFlush, buildSendLoad } from '../load/send-load.ts';
+import {
+  toDirectTarget,
+  FLUSH_ROUND_SECONDS,
+  waitForFlush,
+  buildSendLoad,
+} from '../load/send-load.ts';
 import { startServer, type ServerUnderLoad } from '../load/server-process.ts';
 
 /**

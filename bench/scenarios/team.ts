@@ -7,7 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { getCodec, type Sparse } from '../../proto/codec.ts';
 import { UpdateThreadRequestSchema } from '../../proto/gen/parley/client/v1/threads_pb.ts';
 import { ContentSchema, type Content } from '../../proto/gen/parley/v1/content_pb.ts';
-import { call, createGroup, createUsers, type Account } from '../../tests/harness/users/accounts.ts';
+import {
+  call,
+  createGroup,
+  createUsers,
+  type Account,
+} from '../../tests/harness/users/accounts.ts';
 import { fetchSearchLag, getServerRss, round, takeSample } from '../load/fleet.ts';
 import { encodeFocus, encodeTyping, ProtoReader } from '../load/frames.ts';
 import { Histogram } from '../load/histogram.ts';

@@ -1,5 +1,9 @@
 /** `versus`: runs the same loads against Parley and NATS JetStream in alternating turns. Each load has its own servers. */
-import { startNatsContender, startParleyContender, type NatsOptions } from '../compare/contenders.ts';
+import {
+  startNatsContender,
+  startParleyContender,
+  type NatsOptions,
+} from '../compare/contenders.ts';
 import { runLoads, type Measurements } from '../load/fleet.ts';
 import { withLibrary, type Library } from '../load/libraries.ts';
 import { computeMedians } from '../compare/medians.ts';

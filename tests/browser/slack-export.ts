@@ -37,7 +37,8 @@ export async function importSlackExport(
   const folder = join(dataDir, '../slack');
   const csv = join(dataDir, '../people.csv');
   await writeSlackExport(folder);
-  const { stdout, stderr } = await execParley(['import', folder, '--existing', 'same', '--links', csv, ...options],
+  const { stdout, stderr } = await execParley(
+    ['import', folder, '--existing', 'same', '--links', csv, ...options],
     { env: { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir } },
   );
   const rows = readFileSync(csv, 'utf8').matchAll(/^(\w+),.*(\?[^\s,]+)/gm);

@@ -8,7 +8,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { Example } from '../languages/example.ts';
-import { GENEROUS, listFailures, runConformance } from '../system/conformance/conformance-program.ts';
+import {
+  GENEROUS,
+  listFailures,
+  runConformance,
+} from '../system/conformance/conformance-program.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

@@ -4,7 +4,6 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { PARLEY } from '../harness/cli.ts';
 
-
 export function createEdge(env: Readonly<Record<string, string>> = {}): ServerUnderTest {
   return new ServerUnderTest({ program: [PARLEY, 'start'], env: { PARLEY_ROLES: 'edge', ...env } });
 }

@@ -37,7 +37,10 @@ export function runParley(args: readonly string[], options: CliOptions = {}): Pr
 }
 
 export function spawnParley(args: readonly string[], options: CliOptions = {}): ChildProcess {
-  return spawn(process.execPath, getArguments(args), { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  return spawn(process.execPath, getArguments(args), {
+    ...options,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
 }
 
 export function waitForExit(child: ChildProcess): Promise<CliResult> {

@@ -164,7 +164,9 @@ export class ClusterProcess implements Cluster {
     const dataDir = join(this.dataDir, `node-${id}`);
     const { code, out, output } = await runParley(['--data-dir', dataDir, ...command]);
     if (code !== 0)
-      throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}:\n${output}`);
+      throw new TypeError(
+        `parley ${command.join(' ')} exited with code ${String(code)}:\n${output}`,
+      );
     return out;
   }
 

@@ -10,7 +10,12 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseKafkaUrl } from '../../platform/outbound/kafka-url.ts';
 import { checkKafka } from '../../services/backend/kafka/tcp-producer.ts';
 import { BackupRunner } from '../system/backup/backup-runner.ts';
-import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events/events-kills.ts';
+import {
+  KILL_TEST_SETTINGS,
+  KILLS,
+  KILLS_MS_MAX,
+  KillsUnderLoad,
+} from '../system/events/events-kills.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { SplitTraffic } from '../system/operations/split-traffic.ts';

@@ -89,7 +89,9 @@ export class Deployment {
   }
 
   runCommand(...words: string[]): Promise<{ stdout: string; stderr: string }> {
-    return execParley([...words, '--data-dir', this.#nodes?.dataDir ?? assert.fail()], { env: CLEAN_ENV });
+    return execParley([...words, '--data-dir', this.#nodes?.dataDir ?? assert.fail()], {
+      env: CLEAN_ENV,
+    });
   }
 
   /** Runs a statement whose `$1` is the user. Use it to make work due without waiting. */

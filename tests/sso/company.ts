@@ -14,7 +14,6 @@ import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { FormBrowser, RETURN_URL, type Employee, type TestProvider } from './test-provider.ts';
 import { execParley } from '../harness/cli.ts';
 
-
 export class Company {
   readonly inbox: Inbox = new Inbox();
   readonly push: FakeWebPush = new FakeWebPush();

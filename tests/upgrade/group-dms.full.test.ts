@@ -9,7 +9,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { SECRET, writeMattermostExport, writeSlackExport } from '../system/imports/group-dm-exports.ts';
+import {
+  SECRET,
+  writeMattermostExport,
+  writeSlackExport,
+} from '../system/imports/group-dm-exports.ts';
 import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';

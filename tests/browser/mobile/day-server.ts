@@ -13,7 +13,6 @@ import * as web from '../user-actions.ts';
 import { connectPhones } from './phone-network.ts';
 import { execParley } from '../../harness/cli.ts';
 
-
 export interface Person extends Caller {
   readonly username: string;
   /** `route` is a method and a path, such as `GET /v1/devices`. */

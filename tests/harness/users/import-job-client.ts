@@ -25,7 +25,6 @@ export interface JobJson {
   };
 }
 
-
 export async function makeAdmin(dataDir: string, username: string): Promise<void> {
   await execParley(['--data-dir', dataDir, 'user', 'role', username, 'admin'], { env: CLEAN_ENV });
 }

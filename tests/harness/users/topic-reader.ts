@@ -3,7 +3,6 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { ServerUnderTest } from '../server-under-test.ts';
 import { execParley } from '../cli.ts';
 
-
 export interface Event {
   readonly eventId: string;
   readonly topic: string;

@@ -4,7 +4,11 @@ import { toParleyError } from '../../../core/errors.ts';
 import { LocalVerifier } from '../../../services/accounts/access/token-verifier.ts';
 import { AccessTokenVerifier } from '../../../services/accounts/identity/access-token-verifier.ts';
 import type { Node } from '../../system/accounts/identity-fixture.ts';
-import { CLIENT_ORIGIN, PASSWORD, type FreshIdentity } from '../../system/accounts/identity-setup.ts';
+import {
+  CLIENT_ORIGIN,
+  PASSWORD,
+  type FreshIdentity,
+} from '../../system/accounts/identity-setup.ts';
 import type { Walker } from '../walker.ts';
 
 export const TTL_MS = 600_000;

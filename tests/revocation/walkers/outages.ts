@@ -11,7 +11,11 @@ import {
 } from '../../../services/accounts/access/outage-tokens.ts';
 import type { Caller, Tokens } from '../../../services/accounts/identity/contract.ts';
 import { LoggedChats } from '../../../services/accounts/privacy/personal-chats.ts';
-import { CLIENT_ORIGIN, PASSWORD, type FreshIdentity } from '../../system/accounts/identity-setup.ts';
+import {
+  CLIENT_ORIGIN,
+  PASSWORD,
+  type FreshIdentity,
+} from '../../system/accounts/identity-setup.ts';
 import type { Walker } from '../walker.ts';
 import { TTL_MS } from './key-rotation.ts';
 

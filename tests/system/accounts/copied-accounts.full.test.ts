@@ -6,7 +6,10 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../../platform/postgres/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  formatPostgresUrl,
+} from '../../../platform/postgres/embedded-postgres.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 

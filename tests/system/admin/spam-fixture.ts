@@ -5,7 +5,6 @@ import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { RestUser, type Json } from '../../harness/users/rest-user.ts';
 import { execParley } from '../../harness/cli.ts';
 
-
 export class SpamUser extends RestUser {
   /** Calls a method over Connect. A rejection throws the response body. */
   async call(method: string, request: Json = {}): Promise<Json> {

@@ -8,7 +8,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../../platform/postgres/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  formatPostgresUrl,
+} from '../../../platform/postgres/embedded-postgres.ts';
 import { waitForExit } from '../../harness/cli.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { createRandomBytes, type Json, MediaClient } from '../../harness/users/media-client.ts';

@@ -9,7 +9,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../../platform/postgres/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  formatPostgresUrl,
+} from '../../../platform/postgres/embedded-postgres.ts';
 import { isPostgresOn, readPostmaster } from '../../../platform/postgres/postmaster.ts';
 import { readProcessState } from '../../../platform/data-directory/process-state.ts';
 import { waitForExit, type CliResult } from '../../harness/cli.ts';

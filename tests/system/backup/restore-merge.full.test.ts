@@ -46,7 +46,10 @@ import {
   writeFileStoreOwner,
 } from '../../../services/recovery/inventory/ownership.ts';
 import { SCHEMAS } from '../../../services/recovery/inventory/tables.ts';
-import { raiseCounter, recordRollback } from '../../../services/recovery/inventory/write-counters.ts';
+import {
+  raiseCounter,
+  recordRollback,
+} from '../../../services/recovery/inventory/write-counters.ts';
 import { openDirectoryStore } from '../../../services/media/file-directory.ts';
 import { createFileNameCipher } from '../../../services/media/name-encryption.ts';
 import { type FileRef, type FileStore, PART_BYTES } from '../../../services/media/ports.ts';

@@ -195,12 +195,7 @@ describe('conformance of broker.v1, including a node crash', () => {
       return answer.error?.info.reason ?? 'committed';
     };
     const operate = (command: string): Promise<unknown> =>
-      execParley(['--data-dir',
-        server().dataDir,
-        'user',
-        command,
-        anna.userId,
-      ]);
+      execParley(['--data-dir', server().dataDir, 'user', command, anna.userId]);
     assert.equal(await publish(), 'committed');
     await operate('disable');
     await waitFor(async () => (await publish()) === 'ACCOUNT_SUSPENDED');

@@ -6,7 +6,9 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { Report } from '../../../conformance/report.ts';
 
-export const PROGRAM: string = fileURLToPath(new URL('../../../conformance/main.ts', import.meta.url));
+export const PROGRAM: string = fileURLToPath(
+  new URL('../../../conformance/main.ts', import.meta.url),
+);
 
 /** Server settings with limits that the suite never reaches. */
 export const GENEROUS = {

@@ -1,7 +1,11 @@
 /** Runs the simulator's scripted device with a real WebSocket and the real clock. */
 import WebSocket from 'ws';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { DeviceOptions, DeviceSocket, DeviceEnvironment } from '../../sim/device-environment.ts';
+import type {
+  DeviceOptions,
+  DeviceSocket,
+  DeviceEnvironment,
+} from '../../sim/device-environment.ts';
 import { ScriptedDevice } from '../../sim/scripted-device.ts';
 import type { DeviceSocketEvents } from '../../sim/virtual-socket.ts';
 

@@ -283,8 +283,7 @@ describe('encrypted conversations', () => {
 
   it('admit a bot with keys to a group, where it can read from joining until removal', async () => {
     const env = { ...process.env, ...server.settings };
-    const parley = (...words: string[]): Promise<{ stdout: string }> =>
-      execParley(words, { env });
+    const parley = (...words: string[]): Promise<{ stdout: string }> => execParley(words, { env });
     await parley('bot', 'add', 'echo');
     const token = (await parley('bot', 'token', 'echo')).stdout.trim();
     const { userId } = await botCredential({ url: server.url, token })();

@@ -81,9 +81,7 @@ describe('bots', () => {
 
   async function parley(...words: string[]): Promise<string> {
     const env = { ...process.env, ...server.settings };
-    const { stdout } = await execParley(words,
-      { env },
-    );
+    const { stdout } = await execParley(words, { env });
     return stdout.trim();
   }
 

@@ -70,7 +70,9 @@ describe('retries of broker.v1.Publish', () => {
 
   before(async () => {
     const create = ['token', 'create', '--name', 'shop', '--scope', 'broker,act_as'];
-    const { stdout } = await execParley(['--data-dir', server().dataDir, ...create], { env: CLEAN_ENV });
+    const { stdout } = await execParley(['--data-dir', server().dataDir, ...create], {
+      env: CLEAN_ENV,
+    });
     metadata.set('authorization', `Bearer ${stdout.trim()}`);
     client = connect(`127.0.0.1:${settings['PARLEY_GRPC_PORT']}`);
   });

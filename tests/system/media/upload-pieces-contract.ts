@@ -4,7 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { before, describe, it } from 'mocha';
 import { PART_BYTES } from '../../../services/media/ports.ts';
 import { assertDelivered, connectSender, signUpSender } from '../../harness/users/file-sender.ts';
-import { type Json, MediaClient, type PieceLink, sha256 } from '../../harness/users/media-client.ts';
+import {
+  type Json,
+  MediaClient,
+  type PieceLink,
+  sha256,
+} from '../../harness/users/media-client.ts';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { SlowNetwork } from '../../harness/peers/slow-network.ts';
 

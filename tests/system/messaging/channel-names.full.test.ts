@@ -5,7 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../../platform/postgres/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  formatPostgresUrl,
+} from '../../../platform/postgres/embedded-postgres.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { migrate } from '../../../platform/database/migrate.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';

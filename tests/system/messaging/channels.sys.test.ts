@@ -12,7 +12,6 @@ import { Backend, createServiceToken } from '../server-api/backend.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { execParley } from '../../harness/cli.ts';
 
-
 describe('channels', () => {
   const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off' } });
   let ann: RestUser;

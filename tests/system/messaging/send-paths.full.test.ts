@@ -14,7 +14,10 @@ import { deriveKeyedGroup } from '../../../core/system-user.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { TestClient } from '../../../gateways/testing/test-client.ts';
-import { BrokerService, PublishRequestSchema } from '../../../proto/gen/parley/broker/v1/broker_pb.ts';
+import {
+  BrokerService,
+  PublishRequestSchema,
+} from '../../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import { listen } from '../../../services/push/testing/fake-service.ts';
 import { ApplicationsFixture, TestUser } from '../applications/fixture.ts';

@@ -9,7 +9,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { CHECKED_VERSIONS, type MarkingState } from '../../../platform/system/background-marking.ts';
+import {
+  CHECKED_VERSIONS,
+  type MarkingState,
+} from '../../../platform/system/background-marking.ts';
 import { installNode } from '../../install/node-binary.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';
 import { findRepeatedSeeds } from './random-seeds.ts';

@@ -9,7 +9,10 @@ import { setFlagsFromString } from 'node:v8';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { MIB } from '../../../core/units.ts';
-import { getMarkingState, setBackgroundMarking } from '../../../platform/system/background-marking.ts';
+import {
+  getMarkingState,
+  setBackgroundMarking,
+} from '../../../platform/system/background-marking.ts';
 import { limitHeapGrowth, watchHeaps } from '../../../server/threads/heap-flags.ts';
 
 interface Item {

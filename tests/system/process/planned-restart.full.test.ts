@@ -15,7 +15,10 @@ import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { BrokerService } from '../../../proto/gen/parley/broker/v1/broker_pb.ts';
-import { type ServerFrame, SessionService } from '../../../proto/gen/parley/client/v1/session_pb.ts';
+import {
+  type ServerFrame,
+  SessionService,
+} from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import { TopicsService } from '../../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../../proto/gen/parley/v1/errors_pb.ts';
 import { addDevice, createUser } from '../conformance/accounts.ts';

@@ -10,7 +10,10 @@ import type { DatabaseTarget } from '../../../platform/database/database-target.
 import { migrate } from '../../../platform/database/migrate.ts';
 import { IndexUpgrade } from '../../../services/indexes/search/index-upgrade.ts';
 import { LegacyIndex } from '../../../services/indexes/search/legacy-index.ts';
-import { PartBuilder, type ConversationState } from '../../../services/indexes/search/part-builder.ts';
+import {
+  PartBuilder,
+  type ConversationState,
+} from '../../../services/indexes/search/part-builder.ts';
 import { MIGRATIONS, SCHEMA } from '../../../services/indexes/search/search-schema.ts';
 import { SearchTables } from '../../../services/indexes/search/search-tables.ts';
 import { TokenHashes } from '../../../services/indexes/search/token-hashes.ts';
@@ -19,7 +22,6 @@ import { IdentityFixture } from '../accounts/identity-fixture.ts';
 import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { PARLEY } from '../../harness/cli.ts';
-
 
 interface SignInResponse {
   readonly user_id: string;

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { execParley } from '../../harness/cli.ts';
 
-
 export async function createServiceToken(server: ServerUnderTest, scopes: string): Promise<string> {
   const command = ['token', 'create', '--name', 'backend', '--scope', scopes];
   return (await execParley(['--data-dir', server.dataDir, ...command])).stdout.trim();

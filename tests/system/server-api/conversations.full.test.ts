@@ -41,7 +41,6 @@ interface History {
   users: Record<string, string>;
 }
 
-
 let server: ServerUnderTest;
 let backend: Backend;
 let ann: RestUser;
