@@ -62,6 +62,7 @@ describe('a path in a test file', () => {
 
   it('is unchanged if it leads to the same place after the test moves', () => {
     assert.equal(isPathChanged('..', '../..'), false);
+    assert.equal(isPathChanged('.', '.'), false);
     assert.equal(isPathChanged('./data.json', '../data.json'), false);
   });
 

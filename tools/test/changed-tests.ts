@@ -11,7 +11,8 @@ export interface Revisions {
   readonly readAfter: (path: string) => string | undefined;
 }
 
-const RELATIVE_PATH = /^\.\.?(\/|$)/;
+/** A single dot is usually a separator. */
+const RELATIVE_PATH = /^\.\.?\/|^\.\.$/;
 
 /** Ignores a move within a tier, paths that follow a move, formatting, comments and import declarations. */
 export function findChangedTests(
