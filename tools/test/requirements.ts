@@ -76,6 +76,10 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     isMet: () => findJava17() !== undefined,
     fix: 'apt-get install openjdk-17-jre-headless, or set JAVA_HOME to Java 17',
   },
+  'jdk-21': {
+    isMet: () => findJdk21() !== undefined,
+    fix: 'run source .ci/install-tools, or set JAVA_HOME to JDK 21 or later',
+  },
   jdk: createProgramRequirement('javac --version', 'apt-get install default-jdk-headless'),
   k6: createProgramRequirement('k6 version', 'install k6 from conda-forge'),
   linux: { isMet: () => process.platform === 'linux', fix: 'use Linux' },
@@ -173,12 +177,23 @@ export function chooseInstallScope(names: readonly string[]): 'gate' | 'all' | '
 
 /** Cassandra 5 does not start on later versions, which may be the default. */
 export function findJava17(): string | undefined {
-  const folder = '/usr/lib/jvm';
-  const installed = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
-  const homes = [process.env['JAVA_HOME'] ?? [], installed].flat();
-  return ['java', ...homes.map((home) => join(home, 'bin/java'))].find((java) =>
+  return ['java', ...listJavaHomes().map((home) => join(home, 'bin/java'))].find((java) =>
     /version "17\b/.test(spawnSync(java, ['-version'], { encoding: 'utf8' }).stderr),
   );
+}
+
+/** Returns the home folder of JDK 21 or later, which Android's classes need. */
+export function findJdk21(): string | undefined {
+  return [join(ROOT, '.parley/jdk/lib/jvm'), ...listJavaHomes()].find((home) => {
+    const { stdout } = spawnSync(join(home, 'bin/javac'), ['--version'], { encoding: 'utf8' });
+    return Number(/^javac (\d+)/.exec(stdout)?.[1]) >= 21;
+  });
+}
+
+function listJavaHomes(): string[] {
+  const folder = '/usr/lib/jvm';
+  const installed = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
+  return [process.env['JAVA_HOME'] ?? [], installed].flat();
 }
 
 function createProgramRequirement(command: string, fix: string): Requirement {
