@@ -12,6 +12,7 @@ import { Welcome } from './joining/welcome.tsx';
 import { eraseTemporaryFiles } from './media/originals.ts';
 import { Navigator } from './navigator.tsx';
 import { Button } from './ui/controls.tsx';
+import { ScreenBoundary } from './ui/error-boundary.tsx';
 import { describeError } from './ui/errors.ts';
 import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
 import { Confirm } from './ui/sheet.tsx';
@@ -25,7 +26,9 @@ export function App() {
     <SafeAreaProvider>
       <StatusBar barStyle={useIsDark() ? 'light-content' : 'dark-content'} />
       <View {...(Platform.OS === 'web' && { lang: language })} style={{ flex: 1 }}>
-        <Content />
+        <ScreenBoundary>
+          <Content />
+        </ScreenBoundary>
         <Toasts />
       </View>
     </SafeAreaProvider>

@@ -34,6 +34,7 @@ import { DeleteAccountScreen } from './settings/delete-account-screen.tsx';
 import { ProfileScreen } from './settings/profile-screen.tsx';
 import { SettingsScreen } from './settings/settings-screen.tsx';
 import { isMirrored } from './ui/direction.ts';
+import { ScreenBoundary } from './ui/error-boundary.tsx';
 import { useColors } from './ui/theme.ts';
 
 const Stack = createNativeStackNavigator<Routes>();
@@ -68,7 +69,14 @@ export function Navigator() {
       documentTitle={{ enabled: false }}
       onReady={() => setReady(true)}
     >
-      <Stack.Navigator screenOptions={{ headerShown: false }}>
+      <Stack.Navigator
+        screenOptions={{ headerShown: false }}
+        screenLayout={({ route, children }) => (
+          <ScreenBoundary onBack={route.name === 'list' ? undefined : () => navigation.goBack()}>
+            {children}
+          </ScreenBoundary>
+        )}
+      >
         <Stack.Screen name="list" component={ListScreen} />
         <Stack.Screen name="chat" component={ChatScreen} />
         <Stack.Screen name="thread" component={ThreadScreen} />

@@ -2,7 +2,7 @@
 import { jest } from '@jest/globals';
 import { chapter } from './day.ts';
 
-const CHAPTERS = ['joining', 'talking', 'media', 'people', 'encryption', 'offline'];
+const CHAPTERS = ['joining', 'talking', 'media', 'people', 'encryption', 'failures', 'offline'];
 
 const selected = process.env['CHAPTER'] as string | undefined;
 

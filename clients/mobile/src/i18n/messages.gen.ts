@@ -481,6 +481,7 @@ export type Messages = {
   credentialsMissing: string;
   appCodeHint: string;
   passkeyHint: string;
+  screenFailed: string;
   parleyCouldNotStart: string;
   loadFailed: string;
   conversation: string;

@@ -1,6 +1,7 @@
 /** A QR code. It is dark on light in both themes, because some phones cannot scan other colors. */
 import { buildQrPath } from '@parley/sdk/internal';
-import { generate } from 'lean-qr';
+// The full library needs a Shift JIS decoder, which Hermes lacks.
+import { generate } from 'lean-qr/nano';
 import { useMemo } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { Path, Svg } from 'react-native-svg';

@@ -4,6 +4,7 @@ import { KeyboardAvoidingView, Modal, Platform, ScrollView, StyleSheet, View } f
 import { useSafeAreaInsets } from 'react-native-safe-area-context';
 import { strings } from '../i18n/strings.ts';
 import { Button, Label } from './controls.tsx';
+import { ErrorBoundary } from './error-boundary.tsx';
 import { useAction } from './errors.ts';
 import { ErrorText } from './screen.tsx';
 import { useColors } from './theme.ts';
@@ -27,6 +28,12 @@ export function Sheet({ title, isMenu = false, onClose, onHidden, children }: Sh
   const isIos = Platform.OS === 'ios';
   useEffect(() => void (isIos || onHidden?.()), [isVisible]);
   const { top, bottom } = useSafeAreaInsets();
+  const renderError = (text: string) => (
+    <View style={isMenu && styles.body}>
+      <ErrorText text={strings.screenFailed} />
+      <Label color="muted">{text}</Label>
+    </View>
+  );
   return (
     <Modal
       aria-label={title}
@@ -57,7 +64,7 @@ export function Sheet({ title, isMenu = false, onClose, onHidden, children }: Sh
             keyboardShouldPersistTaps="handled"
             contentContainerStyle={!isMenu && styles.body}
           >
-            {children}
+            <ErrorBoundary renderError={renderError}>{children}</ErrorBoundary>
           </ScrollView>
           <Button label={strings.cancel} onPress={onClose} />
         </View>

@@ -3,17 +3,9 @@ import { performance } from 'node:perf_hooks';
 import * as streams from 'node:stream/web';
 import { format } from 'node:util';
 import { afterEach } from '@jest/globals';
+import { restrictToHermes } from '../../../../tests/browser/mobile/hermes-globals.ts';
 
-for (const name of [
-  'DisplayNames',
-  'DurationFormat',
-  'ListFormat',
-  'RelativeTimeFormat',
-  'Segmenter',
-])
-  Reflect.deleteProperty(Intl, name);
-for (const name of ['BroadcastChannel', 'localStorage', 'sessionStorage', 'WebAssembly'])
-  Reflect.deleteProperty(globalThis, name);
+restrictToHermes(globalThis);
 
 Object.assign(globalThis, {
   // The app updates when a real server responds, which no `act` scope can enclose.
