@@ -78,7 +78,7 @@ describe('a pasted address list', () => {
     }
     assert.throws(
       () => parseAddressList('Name,Email,Manager\nBob,bob.example.org,boss@example.org'),
-      /"Bob"/,
+      /"Bob bob.example.org boss@example.org" has no address/,
     );
   });
 
@@ -104,7 +104,7 @@ describe('a pasted address list', () => {
       heading: fc.option(fc.constantFrom(...HEADINGS)),
       hasTitle: fc.boolean(),
       before: fc.array(fc.constantFrom(...CELLS), { maxLength: 2 }),
-      after: fc.array(fc.constantFrom(...CELLS, ''), { maxLength: 2 }),
+      after: fc.array(fc.constantFrom(...CELLS), { maxLength: 2 }),
       count: fc.integer({ min: 1, max: 4 }),
     });
     fc.assert(
@@ -135,13 +135,71 @@ describe('a pasted address list', () => {
       ['Ana,ana@example.org,boss@example.org', /"Ana"/],
       ['Name,Work email,Manager\nAna,ana.example.org,boss@example.org', /"Work email" has no/],
       ['Name,Work email,Manager\nAna,,boss@example.org', /"Work email" has no/],
-      ['Bob,bob.example.org\nAna,ana@example.org', /"Bob"/],
+      ['Bob,bob.example.org\nAna,ana@example.org', /"Bob bob.example.org"/],
       ['Адрес\nBob\nana@example.org', /"Bob"/],
       ['Bob,\nAna,ana@example.org', /"Bob"/],
-      ['Имя;Адрес\nAna;ana@example.org\nBob;bob.example.org', /"Bob"/],
+      ['Имя;Адрес\nAna;ana@example.org\nBob;bob.example.org', /"Bob bob.example.org"/],
       ['Имя;Адрес\nBob;\nAna;ana@example.org', /"Bob"/],
-      ['Имя;Адрес\nBob;нет\nAna;ana@example.org', /"Bob"/],
+      ['Имя;Адрес\nBob;нет\nAna;ana@example.org', /"Bob нет"/],
       ['ana@example.org, bob.example.org\ncyd@example.org', /"bob.example.org"/],
+    ] as const)
+      assert.throws(() => parseAddressList(text), error, text);
+  });
+
+  it('does not mistake a bad first row for a heading', () => {
+    for (const text of [
+      'bob at example\nana@example.org',
+      'bob.other.net.\nana@example.org',
+      '@bob\nana@example.org',
+      'Bob Lind\nAna Ruiz <ana@example.org>',
+      'Bob,bob(at)other\nAna,ana@example.org',
+      'Bob <bob.other.net>,Sales\nAna <ana@example.org>,Sales',
+      'Bob,-\nAna,ana@example.org',
+      'Bob,n/a\nAna,ana@example.org',
+      '1,Bob,none\n2,Ana,ana@example.org',
+    ])
+      assert.throws(() => parseAddressList(text), /bob/i, text);
+  });
+
+  it('never invites another column in place of an empty one', () => {
+    for (const [text, error] of [
+      ['Nom,Contact,Chef\nAna,,boss@example.org', /"Contact" has no.*"Email"/],
+      ['Jefe;Contacto\nboss@example.org;', /"Contacto" has no/],
+      ['Work email,Manager email\n,boss@example.org', /"Work email" has no/],
+      ['Email,Manager\n,boss@example.org\nana@example.org,', /"boss@example.org" has no/],
+    ] as const)
+      assert.throws(() => parseAddressList(text), error, text);
+    assert.equal(parseAddressList('Nom,Contact,Note\nA,a@x.org,\nB,b@x.org,new').length, 2);
+    assert.equal(parseAddressList('Name,Email\nA,a@x.org\nb@x.org').length, 2);
+  });
+
+  for (const [source, text] of Object.entries({
+    Google:
+      'Name,E-mail 1 - Label,E-mail 1 - Value,E-mail 2 - Value\nAna,,% ::: a@home.example,\nAna,,%,',
+    'French Outlook':
+      'Nom,Société,Adresse de messagerie,Nom complet de l\'adresse de messagerie\nAna,,%,"Ana (%)"',
+    'Japanese Outlook':
+      '"姓","会社名","電子メール アドレス","電子メールの種類","電子メール表示名"\r\n"山田","","%","SMTP","山田 (%)"',
+    'a vCard':
+      'BEGIN:VCARD\r\nVERSION:3.0\r\nFN:Ana\r\nitem1.EMAIL;type=INTERNET:ana@exam\r\n ple.org\r\nEMAIL:a@home.example\r\nEND:VCARD\r\n',
+    'vCards with a preferred address':
+      'BEGIN:VCARD\nEMAIL:a@home.example\nEMAIL;TYPE=work,pref:%\nEND:VCARD\nBEGIN:VCARD\nEMAIL:%\nEND:VCARD',
+    'a table with handles': 'Nombre,Slack,Contacto\nAna,@ana.ruiz,%',
+    'a table with handles and no heading': 'Ana\t@ana\t%\thttps://social.example/@ana',
+    'a table with a handle as a heading': '| @handle | Email |\n|-|-|\n| @ana@social.example | % |',
+  }))
+    it(`yields one address for each contact from ${source}`, () => {
+      const pasted = text.replaceAll('%', 'ana@example.org');
+      assert.deepEqual(parseAddressList(pasted), ['ana@example.org']);
+    });
+
+  it('names the contacts that have no address', () => {
+    for (const [text, error] of [
+      [
+        'First Name,Last Name,E-mail 1 - Value\nBob,Lind,\nAna,Ruiz,ana@example.org\nCyd,,',
+        /"Bob Lind" has no address.*\(2 rows have none\)/,
+      ],
+      ['BEGIN:VCARD\nFN:Bob Lind\nTEL:1\nEND:VCARD', /"Bob Lind" has no address/],
     ] as const)
       assert.throws(() => parseAddressList(text), error, text);
   });

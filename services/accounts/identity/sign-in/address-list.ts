@@ -16,11 +16,18 @@ const SURROUNDINGS = /^["'“”„‘’«»「『](.*)["'“”‘’«»」�
 const ADDRESS_HEADER = /^(?:e-?)?mail(?:[ _-]?ad{1,2}resse?)?s?:?(?: ?[[(][\w ]*[\])])?$/i;
 /** The same heading in the other supported languages. It matters only if several columns have addresses. */
 const TRANSLATED_HEADER =
-  /^(?:correo(?: electr[oó]nico)?|courriel|(?:adresse|endere[cç]o de) e-?mail|(?:электронная |эл\. ?)?почта|ई-?मेल(?: पता)?|电子邮件|(?:电子)?邮箱|e?メール(?:アドレス)?|البريد(?: ال[اإ]لكتروني)?)$/i;
+  /^(?:correo(?: electr[oó]nico)?|courriel|adresse de messagerie|(?:adresse|endere[cç]o de) e-?mail|(?:электронная |эл\. ?)?почта|ई-?मेल(?: पता)?|电子邮件|(?:电子)?邮箱|(?:e|電子)?メール ?(?:アドレス)?|البريد(?: ال[اإ]لكتروني)?)$/i;
 /** A longer heading, such as `Work email`. A dot suggests a mistyped address, and a separator suggests a whole row. */
 const MAIL_HEADER = /^(?=[^.\t;,|]{0,60}$).*(?:e-?|\b|_)mail/i;
 /** A word that ends like a domain, as in `bob.example.org`. */
 const MISTYPED_ADDRESS = /[a-z\d]\.[a-z]{2,}$/i;
+/** Signs of an address that is mistyped or missing, as in `bob(at)example`, `n/a` or `-`. A heading has none of them. */
+const BAD_ADDRESS = /[a-z\d]\.[a-z]{2}|\bat\b|^n\/a$|^\P{L}*$/iu;
+/** A name in a chat or a social network, such as `@ana`. */
+const HANDLE = /(?<![^\s,;|("/])@[\w.@-]*/g;
+/** Google Contacts joins the addresses of one contact. */
+const MORE_ADDRESSES = / ::: .*/;
+const VCARD = /^BEGIN:VCARD$(?:(?!^BEGIN:VCARD)[^])*?^END:VCARD/gim;
 
 type Row = readonly string[];
 
@@ -44,7 +51,10 @@ const HEADING_RULES: readonly HeadingRule[] = [
 export function parseAddressList(pasted: string): readonly string[] {
   if (pasted.length > TEXT_MAX)
     throw fieldError('emails', `the list has more than ${TEXT_MAX} characters: split it`);
-  const text = normalizeTyped(pasted).replace(/[،、]/g, ',').replaceAll('؛', ';');
+  const text = normalizeTyped(pasted)
+    .replace(/[،、]/g, ',')
+    .replaceAll('؛', ';')
+    .replaceAll(VCARD, readCard);
   const isPlainList = (): boolean => listEntries(text).every(isAddress);
   const column = readNamedColumn(text) ?? (isPlainList() ? undefined : readOnlyColumn(text));
   const addresses = new Map<string, string>();
@@ -58,6 +68,16 @@ export function parseAddressList(pasted: string): readonly string[] {
     if (!addresses.has(normalizeEmail(address))) addresses.set(normalizeEmail(address), address);
   }
   return [...addresses.values()];
+}
+
+/** Returns a vCard's preferred address, or its first. */
+function readCard(folded: string): string {
+  const card = folded.replace(/\r?\n[ \t]/g, '');
+  const emails = [...card.matchAll(/^(?:[\w-]+\.)?EMAIL(;[^:\n]*)?:(.+)/gim)];
+  const address = (emails.find(([, types = '']) => /pref/i.test(types)) ?? emails[0])?.[2];
+  if (address !== undefined) return address;
+  const name = truncateLine(/^FN\b[^:\n]*:(.*)/im.exec(card)?.[1] ?? '', 80);
+  throw fieldError('emails', `the vCard "${name}" has no address: add one, or remove the vCard`);
 }
 
 function isAddress(entry: string): boolean {
@@ -79,7 +99,12 @@ function readNamedColumn(text: string): string | undefined {
     for (const { head, body, columns } of tables)
       for (const [i, cells] of head.entries()) {
         const column = cells.findIndex((cell, at) => matches(cell, columns.includes(at)));
-        if (column >= 0) return readColumn([...head.slice(i + 1), ...body], column);
+        if (column < 0) continue;
+        const rows = [...head.slice(i + 1), ...body];
+        // An empty `Work email` must not be replaced by a `Manager email` after it.
+        if (!isAddressHeading(cells[column] ?? ''))
+          checkColumns(cells.slice(0, column), rows, (name) => /mail$/i.test(name));
+        return readColumn(rows, column);
       }
   return undefined;
 }
@@ -95,7 +120,8 @@ function readOnlyColumn(text: string): string | undefined {
   const { head, body, columns } = table;
   // A title fills one cell, and a heading fills several unless the table has only one column.
   const cellsMin = Math.min(2, body[0]?.filter(Boolean).length ?? 0);
-  const headingAt = head.findIndex((row) => row[column] && row.filter(Boolean).length >= cellsMin);
+  const first = head.findIndex((row) => row[column] && row.filter(Boolean).length >= cellsMin);
+  const headingAt = isHeading(head[first] ?? [], column, body) ? first : -1;
   const heading = head[headingAt];
   if (others.length > 0) {
     if (columns.some((at) => !heading?.[at])) return undefined;
@@ -105,36 +131,60 @@ function readOnlyColumn(text: string): string | undefined {
       `several columns have addresses (${names}): paste only one of them, or rename its heading to "Email"`,
     );
   }
-  if (MISTYPED_ADDRESS.test(heading?.[column] ?? '')) return undefined;
   const rows = [...head.slice(headingAt + 1), ...body];
-  checkMailColumns(heading ?? [], rows);
+  checkColumns(heading ?? [], rows, Boolean);
   // In a list that is no regular table, another cell can be a mistyped address.
   const widths = new Set([heading ?? rows[1] ?? [], ...rows].map((row) => row.length));
   const isMistyped = (cell: string): boolean => !hasAddress(cell) && MISTYPED_ADDRESS.test(cell);
   return widths.size > 1 && rows.flat().some(isMistyped) ? undefined : readColumn(rows, column);
 }
 
-/** If a column such as `Work email` is empty or mistyped, the addresses in another column are probably other people's. */
-function checkMailColumns(heading: Row, rows: readonly Row[]): void {
-  const isMissing = (cell = ''): boolean =>
-    cell === '' || (!hasAddress(cell) && MISTYPED_ADDRESS.test(cell));
-  const name = heading.find(
-    (cell, at) => MAIL_HEADER.test(cell) && rows.every((row) => isMissing(row[at])),
+/** Distinguishes an unknown heading from a first row whose address is mistyped or missing. */
+function isHeading(row: Row, column: number, body: readonly Row[]): boolean {
+  // Above `Ana <ana@example.org>`, a line of words is probably a name.
+  if (row.length === 1 && body.some(([cell]) => cell?.includes('<'))) return false;
+  return !BAD_ADDRESS.test(row[column] ?? '') && !row.some((cell) => /@|^\p{Nd}+$/u.test(cell));
+}
+
+/** If the column that was meant is empty or mistyped, the addresses in another column are probably other people's. */
+function checkColumns(
+  heading: Row,
+  rows: readonly Row[],
+  isCandidate: (name: string) => boolean,
+): void {
+  const isMissing = (name: string, cell = ''): boolean =>
+    cell === '' || (MAIL_HEADER.test(name) && !hasAddress(cell) && MISTYPED_ADDRESS.test(cell));
+  const missing = heading.find(
+    (name, at) => isCandidate(name) && rows.every((row) => isMissing(name, row[at])),
   );
-  if (name !== undefined)
+  if (missing !== undefined)
     throw fieldError(
       'emails',
-      `the column "${name}" has no valid address: correct it, or paste only the addresses to invite`,
+      `the column "${truncateLine(missing, 80)}" has no valid address: correct it, or give the column to invite the heading "Email"`,
     );
 }
 
-/** A row without an address in that column stays whole, so that it is either read or named as malformed. */
+/** A line that lacks the table's columns stays whole, so that it is either read or named as malformed. */
 function readColumn(rows: readonly Row[], column: number): string {
-  return rows.map((row) => (hasAddress(row[column]) ? row[column] : row.join(' '))).join('\n');
+  const missing = rows.filter((row) => row.length > (column || 1) && !hasAddress(row[column]));
+  if (missing[0] !== undefined) {
+    const name = truncateLine(missing[0].filter(Boolean).join(' '), 80);
+    const count = missing.length > 1 ? ` (${missing.length} rows have none)` : '';
+    throw fieldError(
+      'emails',
+      `the row "${name}" has no address in the address column${count}: add one, or remove the row`,
+    );
+  }
+  return rows.map((row) => row[column]?.replace(MORE_ADDRESSES, '') ?? row.join(' ')).join('\n');
 }
 
 function hasAddress(cell = ''): boolean {
-  return cell.includes('@');
+  return hasAtSign(cell.replace(HANDLE, ''));
+}
+
+/** Outside a table, `@ana` may be the rest of a mistyped address. */
+function hasAtSign(text: string): boolean {
+  return text.includes('@');
 }
 
 /** Reads the text once with each separator. Omits empty rows, and rules such as `|---|---|`. */
@@ -177,7 +227,7 @@ function listEntries(text: string): readonly string[] {
 
 /** Ignores the other columns of a spreadsheet row that has an address, and the name in `Ana – ana@example.org`. */
 function splitCells(line: string): readonly string[] {
-  return hasAddress(line) ? line.split(/\t| [-–—] /).filter(hasAddress) : [line];
+  return hasAtSign(line) ? line.split(/\t| [-–—] /).filter(hasAtSign) : [line];
 }
 
 function listCellEntries(cell: string): readonly string[] {
@@ -187,6 +237,6 @@ function listCellEntries(cell: string): readonly string[] {
     const words = part.split(/[\s,]+/).filter((word) => !/^[.。।]?$/.test(word));
     if (i === parts.length - 1) return words;
     // The words directly before a bracket are a name, as in `Lind, Bob <bob@example.org>`.
-    return words.slice(0, words.findLastIndex(hasAddress) + 1);
+    return words.slice(0, words.findLastIndex(hasAtSign) + 1);
   });
 }
