@@ -1,6 +1,6 @@
 /** Turns a catalog of ICU messages into strings and functions. docs/contribute/translating.md describes the format. */
 import { IntlMessageFormat } from 'intl-messageformat';
-import { RIGHT_TO_LEFT } from '../text/text-direction.ts';
+import { RIGHT_TO_LEFT } from '../text/right-to-left.ts';
 import { getDirection } from './languages.ts';
 
 interface Grammar {
