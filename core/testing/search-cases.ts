@@ -57,7 +57,13 @@ export const SEARCH_CASES: Readonly<Record<string, readonly SearchCase[]>> = {
     'गये,गए',
     'नयी,नई',
     'जाएँगे,जाएंगे,जायेंगे',
+    'डॉक्टर,डाक्टर',
+    'ऑफिस,आफिस',
+    'बिल्कुल,बिलकुल',
+    'गर्मी,गरमी',
+    'दीवाली,दिवाली',
     'عبد الله,عبدالله',
+    'عبد ربه,عبدربه',
     'أبو ظبي,أبوظبي',
     'نور الدين,نورالدين',
     'مسؤول,مسئول',
@@ -70,6 +76,8 @@ export const SEARCH_CASES: Readonly<Record<string, readonly SearchCase[]>> = {
   'does not mistake other Arabic and Hindi words for spellings': [
     ['जन्म', [], ['जम्मू']],
     ['कम', [], ['कंपनी']],
+    ['बाल', [], ['बॉल']],
+    ['दिन', [], ['दीन']],
     ['أبواب', [], ['أبو إبراهيم']],
   ],
   'finds words in scripts without spaces': [

@@ -7,9 +7,9 @@
 export type Respelling = readonly [pattern: RegExp, replacement: string];
 
 const RESPELLINGS: readonly Respelling[] = [
-  // Arabic compound names are written with or without a space: عبد الله, أبو بكر, نور الدين.
+  // Arabic compound names are written with or without a space: عبد الله, عبد ربه, أبو بكر, نور الدين.
   [/(عبد|ابو|(?= الله| الدين)) /g, ''],
-  [/(عبد(?=ا)|ابو(?=\S{3})|\S\S(?=الله|الدين))/g, ' '],
+  [/(عبد(?=[ار])|ابو(?=\S{3})|\S\S(?=الله|الدين))/g, ' '],
   // The hamza of مسؤول and شؤون is also written on a ya.
   [/([سش])و(?=و[لن])/g, 'ي'],
   [/([سش])ي(?=و[لن])/g, 'و'],
@@ -25,6 +25,17 @@ const RESPELLINGS: readonly Respelling[] = [
   [/(\S)ए/g, 'ये'],
   [/(\S)यी/g, 'ई'],
   [/(\S)ई/g, 'यी'],
+  // ल and र before a consonant are half or full letters: बिल्कुल, बिलकुल and गर्मी, गरमी.
+  [/(\S[रल])्(?=[क-ह])/g, ''],
+  [/(\S[रल])(?=[क-ह])/g, '्'],
+  // The length of a vowel usually distinguishes words, but not in दीवाली and दिवाली.
+  [/ी(?=वा)/g, 'ि'],
+  [/ि(?=वा)/g, 'ी'],
+  // The English o is also written as a long a: डॉक्टर, डाक्टर. Short words differ in meaning: बॉल, बाल.
+  [/ॉ(?=\S{3})/g, 'ा'],
+  [/((?:^| )(?:[क-ह]्)?[क-ह])ा(?=\S{3})/g, 'ॉ'],
+  [/ऑ(?=\S{3})/g, 'आ'],
+  [/(^| )आ(?=\S{3})/g, 'ऑ'],
   // These half letters are rare outside Sanskrit words.
   [/ं(?=[च-झ])/g, 'ञ्'],
   [/ं(?=[क-घ])/g, 'ङ्'],

@@ -1,7 +1,9 @@
 // @covers services/accounts/identity platform/database
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { describe, it } from 'mocha';
 import pg from 'pg';
+import { Database } from '../../../platform/database/database.ts';
 import { USER_WORDS } from '../../../platform/database/migrations/0002-user-words.ts';
 import { SEARCH } from '../../../services/accounts/identity/adapters/pg-accounts.ts';
 import { buildSearchValues } from '../../../services/accounts/identity/adapters/pg-user-words.ts';
@@ -235,6 +237,32 @@ describe('profiles on PostgreSQL', () => {
         query,
       );
     }
+  });
+
+  it('are looked up in several spellings at once, with a bounded number of connections', async () => {
+    const request = { username: 'abd', password: PASSWORD, displayName: 'محمد أحمد عبدربه حربي' };
+    const { identity } = fixture.node;
+    const caller = toCaller((await identity.signUp(request, CLIENT_ORIGIN)).tokens);
+    const query = Reflect.get(Database.prototype, 'query');
+    const rounds: number[] = [];
+    let running = 0;
+    const spy = mock.method(
+      Database.prototype,
+      'query',
+      function (this: Database, ...args: Parameters<Database['query']>) {
+        if (args[0] !== SEARCH) return query.apply(this, args);
+        rounds.push(running++ === 0 ? 1 : (rounds.pop() ?? 0) + 1);
+        return query.apply(this, args).finally(() => running--);
+      },
+    );
+    const found = await identity
+      .searchUsers(caller, { query: 'محمد احمد عبد ربه الحربي' })
+      .finally(() => spy.mock.restore());
+    assert.deepEqual(rounds, [1, 3, 3, 3, 3, 3]);
+    assert.deepEqual(
+      found.map((user) => user.username),
+      ['abd'],
+    );
   });
 
   it('accept names of any length and script at sign-up', async () => {

@@ -251,6 +251,8 @@ const TAKE_CODE: Statement = {
  * beyond the hashed prefix length is only compared afterwards.
  */
 const FOUND_PER_SHOWN = 8;
+/** How many spellings of a query are looked up together. The pool has four connections by default. */
+const LOOKUPS_AT_ONCE = 3;
 
 export class PgAccounts {
   readonly #database: Pick<Database, 'query'>;
@@ -358,12 +360,14 @@ export class PgAccounts {
     limit: number,
     includeDisabled = false,
   ): Promise<readonly AccountRow[]> {
-    const found = new Map<string, AccountRow>();
-    for (const lookup of [query, ...broadenQuery(query)]) {
-      for (const account of await this.#searchIndex(lookup, query, limit, includeDisabled))
-        if (lookup === query || rankMatch(query, account) !== undefined)
-          found.set(account.userId, account);
-      if (found.size >= limit) break;
+    const search = (lookup: string): Promise<readonly AccountRow[]> =>
+      this.#searchIndex(lookup, query, limit, includeDisabled);
+    const found = new Map((await search(query)).map((account) => [account.userId, account]));
+    const others = broadenQuery(query);
+    for (let at = 0; at < others.length && found.size < limit; at += LOOKUPS_AT_ONCE) {
+      const results = await Promise.all(others.slice(at, at + LOOKUPS_AT_ONCE).map(search));
+      for (const account of results.flat())
+        if (rankMatch(query, account) !== undefined) found.set(account.userId, account);
     }
     return [...found.values()].slice(0, limit);
   }
