@@ -40,6 +40,10 @@ const WHOLE = [
   'https://example.com/wiki/€',
   'https://example.com/report(终).pdf',
   'https://example.com/tags/에너지',
+  'https://example.com/tags/C言語',
+  'https://example.com/category/web开发',
+  'https://example.com/guide#docker部署',
+  'https://example.com/guide#2-docker설치',
   'https://example.com/wiki/2024년',
   'https://example.com/wiki/باريس،_تكساس',
   'https://example.com/wiki/भारत',
@@ -85,6 +89,12 @@ describe('a link', () => {
       '،ثم',
       '👍',
     ])
+      checkEverywhere(address + rest, [address]);
+  });
+
+  it('ends before a particle or punctuation that follows a fragment', () => {
+    const address = 'https://example.com/guide#docker';
+    for (const rest of ['を参照', '에서 확인', ',然后', '。'])
       checkEverywhere(address + rest, [address]);
   });
 

@@ -20,12 +20,12 @@ const STOP =
   /[\s<>"`”„»›\p{Pi}\p{Bidi_C}\u200b]|(?=[\u3000-\u301f\uff00-\uff65])[\p{P}\p{S}]|(?<![\0-~])https?:/uy;
 /**
  * Matches where the sentence continues directly after an ASCII address: at punctuation, an emoji, or a Japanese
- * particle. Other East Asian text also continues it, except in the title of an article or in a search term. After a
- * slash, only punctuation and common particles do.
+ * or Korean particle. Other East Asian text also continues it, except where addresses have names: in the title of an
+ * article, a tag, a search term or a fragment. After a slash, only punctuation and common particles do.
  * A file extension or another part of the address after that text shows that the text belongs to the address.
  */
 const SENTENCE =
-  /(?:(?<=[^\W_])(?:(?![’–·・])[\p{P}\p{S}]|\p{sc=Hira})|(?<=\/)を|(?<!(?:\/(?:wiki|w|item)\/|[?&](?:q|query|wd|keyword)=)[^/&]{0,200})(?:(?<=[^\W_][,;!?(]?)[・\p{sc=Han}\p{sc=Kana}\p{sc=Hang}]|(?<=\/)(?:[\p{P}\p{S}]|です|にあ|(?:에서?|[을를]|으?로|입니다)(?!\p{L}))))(?![\p{L}\p{N})_-]*(?:\.\w|[/#=&]|\?\w))/uy;
+  /(?:(?<=[^\W_])(?:(?![’–·・])[\p{P}\p{S}]|\p{sc=Hira}|(?:에서?|[을를]|으?로|입니다)(?!\p{L}))|(?<=\/)を|(?<!(?:\/(?:wiki|w|item|tags?|topics?|categor(?:y|ies))\/|[?&](?:q|query|wd|keyword)=)[^/&]{0,200}|#[\w.-]{1,200})(?:(?<=[^\W_][,;!?(]?)[・\p{sc=Han}\p{sc=Kana}\p{sc=Hang}]|(?<=\/)(?:[\p{P}\p{S}]|です|にあ|(?:에서?|[을를]|으?로|입니다)(?!\p{L}))))(?![\p{L}\p{N})_-]*(?:\.\w|[/#=&]|\?\w))/uy;
 /** Trailing punctuation ends the sentence rather than the URL. */
 const TRAILING = /[.,;:!?('’…،؛؟।॥]/;
 /** Delimiters inside a path, as in `/_static_/` or `/__init__.py`, do not close emphasis. */
