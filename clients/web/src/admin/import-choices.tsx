@@ -5,7 +5,8 @@ import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, Section, TextField } from './components.tsx';
 import type { ImportJob, ImportReview } from './contract.ts';
-import { isUnclearAccess, Notes } from './import-summary.tsx';
+import { isUnclearAccess } from './import-notes.ts';
+import { Notes } from './import-summary.tsx';
 
 interface ImportChoicesProps {
   readonly job: ImportJob;

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import { adminStrings } from './admin-strings.ts';
 import { Section } from './components.tsx';
 import type { ImportCount, ImportNote, ImportSummary } from './contract.ts';
+import { isTask, isUnclearAccess } from './import-notes.ts';
 
 interface SummaryProps {
   readonly title: string;
@@ -64,15 +65,6 @@ function Count({ count, showsChanges }: { count: ImportCount; showsChanges: bool
       ))}
     </div>
   );
-}
-
-function isTask({ reason }: ImportNote): boolean {
-  return reason === 'task';
-}
-
-/** These notes appear next to the choice that resolves them. Version 0.6.0 stored them without a reason. */
-export function isUnclearAccess({ reason, what }: ImportNote): boolean {
-  return reason === 'unclear-access' || what.startsWith('unclear access: ');
 }
 
 export function Notes({
