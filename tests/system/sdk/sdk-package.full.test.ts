@@ -5,9 +5,17 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
@@ -63,6 +71,20 @@ describe('the packed SDK', () => {
       await run(process.execPath, [TSC, ...strict, join(app, 'app.ts')], { cwd: app });
       const { stdout } = await evaluated([]);
       assert.equal(stdout, 'function websocket\n');
+    });
+
+    it('has the source of every source map', () => {
+      const maps = globSync(join(app, 'node_modules/@parley/sdk/dist/**/*.map'));
+      const broken = maps.filter((path) => {
+        const map = JSON.parse(readFileSync(path, 'utf8')) as {
+          sources: string[];
+          sourcesContent?: string[];
+        };
+        const isPacked = (source: string): boolean => existsSync(join(dirname(path), source));
+        return map.sourcesContent === undefined && !map.sources.every(isPacked);
+      });
+      assert.ok(maps.some((path) => path.endsWith('.d.ts.map')));
+      assert.equal(broken.length, 0, `${broken.length} maps have no source, such as ${broken[0]}`);
     });
 
     it('explains how to get a WebSocket when Node has none', async () => {
