@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/react/src/timeline/sender-hints clients/react/src/timeline/unreached-users clients/react/src/composer/mention clients/sdk/src/internal/people/outsiders
+// @covers clients/react/src/timeline/sender-hints clients/react/src/timeline/recipient-hints.tsx clients/react/src/timeline/unreached-users clients/react/src/composer/mention clients/sdk/src/internal/people/outsiders
 /** Tests the warnings that a sender gets when a message cannot reach its addressee. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
