@@ -10,6 +10,8 @@ import { createNativeStackNavigator } from '@react-navigation/native-stack';
 import { useEffect, useState } from 'react';
 import { useSession } from './account/session-context.ts';
 import { ChatScreen } from './chat/chat-screen.tsx';
+import { EmojiScreen } from './chat/emoji-screen.tsx';
+import { ForwardScreen } from './chat/forward-screen.tsx';
 import { ThreadScreen } from './chat/thread-screen.tsx';
 import { EncryptionScreen } from './encryption/encryption-screen.tsx';
 import { ReadersScreen } from './encryption/readers-screen.tsx';
@@ -24,12 +26,14 @@ import { BlockedScreen } from './people/blocked-screen.tsx';
 import { ChannelPreviewScreen } from './people/channel-preview-screen.tsx';
 import { ChannelsScreen } from './people/channels-screen.tsx';
 import { InfoScreen } from './people/info-screen.tsx';
+import { InvitePeopleScreen } from './people/invite-people-screen.tsx';
 import { NewGroupScreen } from './people/new-group-screen.tsx';
 import { NewMessageScreen } from './people/new-message-screen.tsx';
 import { PersonScreen } from './people/person-screen.tsx';
 import { ReportScreen } from './people/report-screen.tsx';
 import { openChat, type Routes } from './routes.ts';
 import { SearchScreen } from './search/search-screen.tsx';
+import { SharedMediaScreen } from './search/shared-media-screen.tsx';
 import { DeleteAccountScreen } from './settings/delete-account-screen.tsx';
 import { ProfileScreen } from './settings/profile-screen.tsx';
 import { SettingsScreen } from './settings/settings-screen.tsx';
@@ -81,6 +85,10 @@ export function Navigator() {
         <Stack.Screen name="chat" component={ChatScreen} />
         <Stack.Screen name="thread" component={ThreadScreen} />
         <Stack.Screen name="search" component={SearchScreen} />
+        <Stack.Screen name="sharedMedia" component={SharedMediaScreen} />
+        <Stack.Screen name="forward" component={ForwardScreen} />
+        <Stack.Screen name="emoji" component={EmojiScreen} />
+        <Stack.Screen name="invitePeople" component={InvitePeopleScreen} />
         <Stack.Screen name="newMessage" component={NewMessageScreen} />
         <Stack.Screen name="newGroup" component={NewGroupScreen} />
         <Stack.Screen name="channels" component={ChannelsScreen} />

@@ -10,7 +10,11 @@ export type Routes = {
   list: undefined;
   chat: MessageTarget | { peer: string };
   thread: { conversationId: string; root: number; sequence?: number };
-  search: { conversationId: string } | undefined;
+  search: { conversationId: string };
+  sharedMedia: { conversationId: string };
+  /** The message's chat or thread must stay open below these two screens. */
+  forward: { conversationId: string; messageKey: string; isDisappearing: boolean };
+  emoji: { conversationId: string; messageKey: string };
   newMessage: undefined;
   newGroup: undefined;
   channels: undefined;
@@ -25,6 +29,8 @@ export type Routes = {
   report: { userId: string; message?: { conversationId: string; sequence: number } };
   /** Without a link, the screen offers to scan or paste one. */
   invitation: { link: string } | undefined;
+  /** Invites someone to the server. */
+  invitePeople: undefined;
   settings: undefined;
   profile: undefined;
   deleteAccount: undefined;

@@ -2,7 +2,16 @@
 import { jest } from '@jest/globals';
 import { chapter } from './day.ts';
 
-const CHAPTERS = ['joining', 'talking', 'media', 'people', 'encryption', 'failures', 'offline'];
+const CHAPTERS = [
+  'joining',
+  'talking',
+  'media',
+  'people',
+  'sharing',
+  'encryption',
+  'failures',
+  'offline',
+];
 
 const selected = process.env['CHAPTER'] as string | undefined;
 

@@ -118,6 +118,10 @@ export async function writeChats(ana: Client, bo: Client, aylin: Client): Promis
     direct,
     '**Packing list**\n- Rain jacket\n- Two `M8` shackles\n> The wind turns north at noon\n```\nchannel = 12\n```',
   );
+  await post(
+    direct,
+    '| Day | Harbor | High tide | Wind |\n|---|---|---|---|\n| Fri | Cuxhaven | 06:12 | North, 4 to 5 |\n| Sat | Helgoland | 07:01 | Northwest, 3 |',
+  );
   await post(direct, '', { files: [pdf] });
   await post(direct, `https://charts.example/${'northsea'.repeat(8)}`);
   await post(direct, 'Check [the forecast](https://weather.example/north-sea) first');

@@ -213,10 +213,31 @@ export function testWebBuild(): void {
     await app.tap('Close');
     await app.page.getByRole('radio', { name: /^Saturday/ }).click();
     await app.check('poll', '1 voted');
-    await app.tap('Back', 'Search messages');
-    await app.fill('Search messages', 'friday');
-    await app.check('search', 'Dinner on');
     await app.tap('Back');
+    await app.fill('Search', 'friday');
+    await app.check('search', 'Dinner on');
+    await app.tap('Clear search');
+  });
+
+  step('shows the screens for reactions, forwarding, shared media and invitations', async () => {
+    await app.tap(/^Harbor festival/);
+    const openActions = () => app.findMessage('Tide tables').getByRole('button').last().click();
+    await openActions();
+    await app.tap('More reactions');
+    await app.check('emoji', 'Smileys');
+    await app.tap('Back');
+    await openActions();
+    await app.tap('Forward');
+    await app.page.getByRole('radio', { name: /Sailing trip/ }).click();
+    await app.check('forward');
+    await app.tap('Back', /^Harbor festival/, 'Media, files and links');
+    await app.findButton('View photo').waitFor();
+    await app.check('shared media');
+    await app.tap('Back', 'Back', 'Back', BO, BO);
+    await checkSheet(/^Disappearing messages/, 'timer');
+    await app.tap('Back', 'Back', 'New message', 'Invite people');
+    await app.check('invite people', 'Share this link');
+    await app.tap('Back', 'Back');
   });
 
   step('shows people, groups and channels', async () => {

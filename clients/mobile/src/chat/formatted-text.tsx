@@ -4,7 +4,7 @@ import { type DirectedBlock, type Segment, splitByDirection, toBlocks } from '@p
 import { useClient, usePerson } from '@parley/sdk/react';
 import { findShortLinks } from '@parley/sdk/short-links';
 import { createContext, useContext, useMemo } from 'react';
-import { Platform, ScrollView, StyleSheet, Text, type TextStyle, View } from 'react-native';
+import { Platform, StyleSheet, Text, type TextStyle, View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
 import { canReorder } from '@parley/sdk/portable/i18n/catalog';
 import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
@@ -14,6 +14,7 @@ import { Label } from '../ui/controls.tsx';
 import { isMirrored, TEXT_END, TEXT_START } from '../ui/direction.ts';
 import { useColors } from '../ui/theme.ts';
 import { LinkContext } from './links.tsx';
+import { Table } from './table.tsx';
 
 interface Flow {
   /** Keeps a link, code or a mention from reordering the sentence around it. */
@@ -94,24 +95,12 @@ function BlockView({ block }: { block: DirectedBlock }) {
     );
   if (is === 'table')
     return (
-      <ScrollView
-        horizontal
-        style={{ flexGrow: 0, marginVertical: 4 }}
-        contentContainerStyle={{ flexDirection: 'column' }}
-      >
-        {rows.map((cells, row) => (
-          <View
-            key={row}
-            style={{ flexDirection: 'row', ...(row % 2 === 0 && { backgroundColor: inset }) }}
-          >
-            {cells.map((cell, column) => (
-              <View key={column} style={{ width: 124, padding: 6 }}>
-                <Paragraph direction={direction} pieces={cell} isHeading={row === 0} />
-              </View>
-            ))}
-          </View>
-        ))}
-      </ScrollView>
+      <Table
+        rows={rows}
+        renderCell={(cell, isHeading) => (
+          <Paragraph direction={direction} pieces={cell} isHeading={isHeading} />
+        )}
+      />
     );
   const flexDirection = (direction === 'rtl') === isMirrored ? 'row' : 'row-reverse';
   return (

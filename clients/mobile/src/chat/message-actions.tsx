@@ -1,7 +1,7 @@
 /** The sheet that opens on a long press. */
 import type { Conversation, MessageRow } from '@parley/sdk';
 import { getDeleteScopes, isEditable, startEdit, useHasFeature } from '@parley/sdk/internal';
-import { useInfo } from '@parley/sdk/react';
+import { useInfo, useMe } from '@parley/sdk/react';
 import { setStringAsync } from 'expo-clipboard';
 import { useState } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
@@ -11,6 +11,7 @@ import { ShareRows } from '../media/share-rows.tsx';
 import { useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';
 import { describeError } from '../ui/errors.ts';
+import { Icon } from '../ui/icon.tsx';
 import { Row } from '../ui/rows.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useColors } from '../ui/theme.ts';
@@ -19,6 +20,8 @@ import { QuoteView } from './bubble.tsx';
 import { getBubbleText, summarizeRow } from './content.ts';
 
 const REACTIONS = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
+
+type Scope = 'me' | 'all';
 
 interface MessageActionsProps {
   readonly conversation: Conversation;
@@ -31,6 +34,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   const info = useInfo(conversation);
   const sender = useName(row.sender);
   const offers = useHasFeature();
+  const isGuest = useMe().kind === 'guest';
   const [isDeleting, setDeleting] = useState(false);
   const { id: conversationId, draft } = conversation;
   const { key, sequence, pending } = row;
@@ -38,6 +42,8 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   const root = row.threadRoot ?? sequence ?? 0;
   const scopes = getDeleteScopes(row, { conversation, offers });
   const canAnswer = info.canSend && sequence !== undefined;
+  const message = { conversationId, messageKey: key };
+  const isDisappearing = (row.content?.expireAfterMs ?? 0) > 0;
   const choose = (action: () => unknown) => (): void => {
     onClose();
     (async () => action())().catch((error: unknown) => showToast(describeError(error)));
@@ -49,16 +55,10 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   if (isDeleting)
     return (
       <Sheet title={strings.askDelete} isMenu onClose={onClose}>
-        {scopes.toReversed().map((scope) => (
-          <Row
-            key={scope}
-            icon="trash"
-            kind="danger"
-            title={strings.deleteFor[scope]}
-            detail={strings.deleteForMore[scope]}
-            onPress={choose(() => conversation.remove(key, scope))}
-          />
-        ))}
+        <DeleteRows
+          scopes={scopes}
+          onDelete={(scope) => choose(() => conversation.remove(key, scope))()}
+        />
       </Sheet>
     );
   return (
@@ -70,6 +70,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
         <ReactionBar
           row={row}
           onReact={(emoji, isOn) => choose(() => conversation.react(key, emoji, isOn))()}
+          onMore={choose(() => navigation.push('emoji', message))}
         />
       )}
       {canAnswer && draft.get().editOf === undefined && (
@@ -84,6 +85,13 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
           icon="chat"
           title={strings.replyInThread}
           onPress={choose(() => navigation.push('thread', { conversationId, root }))}
+        />
+      )}
+      {sequence !== undefined && !isGuest && offers('forwarding') && (
+        <Row
+          icon="redirect"
+          title={strings.forward}
+          onPress={choose(() => navigation.push('forward', { ...message, isDisappearing }))}
         />
       )}
       {body !== '' && <Row icon="copy" title={strings.copyText} onPress={choose(copy)} />}
@@ -122,12 +130,29 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   );
 }
 
+function DeleteRows(props: { scopes: readonly Scope[]; onDelete: (scope: Scope) => void }) {
+  return props.scopes
+    .toReversed()
+    .map((scope) => (
+      <Row
+        key={scope}
+        icon="trash"
+        kind="danger"
+        title={strings.deleteFor[scope]}
+        detail={strings.deleteForMore[scope]}
+        onPress={() => props.onDelete(scope)}
+      />
+    ));
+}
+
 function ReactionBar({
   row,
   onReact,
+  onMore,
 }: {
   row: MessageRow;
   onReact: (emoji: string, isOn: boolean) => void;
+  onMore: () => void;
 }) {
   const colors = useColors();
   return (
@@ -148,6 +173,14 @@ function ReactionBar({
           </Pressable>
         );
       })}
+      <Pressable
+        role="button"
+        aria-label={strings.otherReaction}
+        onPress={onMore}
+        style={[styles.reaction, { backgroundColor: colors.field }]}
+      >
+        <Icon name="plus" color="muted" />
+      </Pressable>
     </View>
   );
 }
@@ -156,8 +189,16 @@ const styles = StyleSheet.create({
   reactions: {
     flexDirection: 'row',
     justifyContent: 'space-between',
-    paddingHorizontal: 20,
+    gap: 4,
+    paddingHorizontal: 16,
     paddingBottom: 8,
   },
-  reaction: { padding: 7, borderRadius: 24 },
+  reaction: {
+    flex: 1,
+    maxWidth: 48,
+    aspectRatio: 1,
+    borderRadius: 24,
+    alignItems: 'center',
+    justifyContent: 'center',
+  },
 });

@@ -1,12 +1,13 @@
 /** Centered lines between messages: dates, and changes to the conversation. */
 import type { ServiceRow } from '@parley/sdk';
-import { describeServiceRow, getNamedUsers, splitTimer, useUsers } from '@parley/sdk/internal';
+import { describeServiceRow, getNamedUsers, useUsers } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 import { Label } from '../ui/controls.tsx';
 import { useColors } from '../ui/theme.ts';
+import { formatTimer } from '../ui/time.ts';
 
 export function Line({ text }: { text: string }) {
   return (
@@ -41,7 +42,5 @@ export function ServiceLine({ row, isChannel }: { row: ServiceRow; isChannel: bo
   const users = useUsers(ids);
   const nameOf = (id: string): string =>
     id === me ? strings.you : getName(users[ids.indexOf(id)]);
-  const formatTimer = (durationMs: number): string =>
-    strings.timerLength(...splitTimer(durationMs));
   return <Line text={describeServiceRow(row, { strings, nameOf, formatTimer }, isChannel)} />;
 }

@@ -75,7 +75,13 @@ export type Messages = {
   you: string;
   youName: string;
   timerChanged: (by: string, time: string) => string;
+  timer: {
+    off: string;
+    note: string;
+    adminsOnly: string;
+  };
   vanishingMessage: string;
+  vanishing: string;
   online: (count: number) => string;
   isTyping: (name: string) => string;
   firstDecides: string;
@@ -105,8 +111,27 @@ export type Messages = {
   reply: string;
   guestBadge: string;
   forwarded: string;
+  forward: string;
   copy: string;
   copyText: string;
+  otherReaction: string;
+  addReaction: string;
+  emojiData: string;
+  findEmoji: string;
+  noEmoji: string;
+  emojiCategories: {
+    smileys: string;
+    people: string;
+    nature: string;
+    food: string;
+    travel: string;
+    activities: string;
+    objects: string;
+    symbols: string;
+    flags: string;
+  };
+  emojiResults: string;
+  emojiNotLoaded: string;
   edit: string;
   delete: string;
   discard: string;
@@ -262,6 +287,14 @@ export type Messages = {
   passwordNote: string;
   invitationCode: string;
   inviteOnlyNotice: string;
+  invitePeople: string;
+  invitedOnly: string;
+  adminCreatesAccounts: string;
+  createInvitation: string;
+  anyoneCanSignUp: string;
+  inviteQrCode: string;
+  shareInvite: string;
+  copyInvite: string;
   deviceWantsLink: (name: string) => string;
   reviewDevice: string;
   recoveryKey: string;
@@ -272,6 +305,15 @@ export type Messages = {
   turnOn: string;
   browseChannels: string;
   searchChat: string;
+  find: string;
+  messagesTitle: string;
+  noResults: string;
+  nothingShared: string;
+  searchTabs: {
+    media: string;
+    file: string;
+    link: string;
+  };
   cannotLookUp: string;
   looking: string;
   memberCount: (count: number) => string;
@@ -424,6 +466,12 @@ export type Messages = {
   searchUnavailable: string;
   searchFailed: string;
   searchIncomplete: string;
+  askForwardOut: string;
+  askForwardOutMore: string;
+  askForwardNew: string;
+  askForwardNewMore: string;
+  forwardDisappearing: string;
+  forwardedTo: string;
   profile: {
     edit: string;
     title: string;
@@ -502,7 +550,6 @@ export type Messages = {
   sent: string;
   notSentStatus: string;
   newMessage: string;
-  searchChats: string;
   olderChatsHint: string;
   noChats: string;
   filter: string;
@@ -538,6 +585,7 @@ export type Messages = {
   groupNameMissing: string;
   guestsCannotReport: string;
   inviteLinkNote: string;
+  signupLinkTerms: string;
   membersCanAdd: string;
   muteFor: {
     hour: string;
@@ -561,7 +609,6 @@ export type Messages = {
     admin: string;
     member: string;
   };
-  searchMessages: string;
   sendReport: string;
   shareLink: string;
   viewProfile: string;
@@ -626,6 +673,8 @@ export type Messages = {
   scanExisting: string;
   orShowCode: string;
   searchOffline: string;
+  clearSearch: string;
+  sharedMedia: string;
   noMessagesFound: string;
   askOpenLink: string;
   openLink: string;
@@ -633,6 +682,7 @@ export type Messages = {
   alreadySending: string;
   editedMessageMissing: string;
   timerLength: (count: number, unit: string) => string;
+  moreColumns: string;
   scannerFailed: string;
   scannerDenied: string;
   allowCamera: string;
@@ -687,6 +737,8 @@ export type Messages = {
   deleteMyMessages: string;
   deleteMyMessagesNote: string;
   confirmWithProvider: string;
+  confirmWithPassword: string;
+  differentAccount: string;
   addressHint: string;
   badAddress: string;
   selfTestFailed: string;

@@ -1,15 +1,18 @@
-/** The conversation list. */
-import type { ConversationRow, Filter } from '@parley/sdk';
+/** The conversation list, and the search for chats and messages. */
+import type { ConversationRow, Filter, FoundMessage } from '@parley/sdk';
 import { useConnection, useConversations, useMe } from '@parley/sdk/react';
 import { useState } from 'react';
-import { FlatList, Pressable, StyleSheet, View } from 'react-native';
+import { FlatList } from 'react-native';
 import { AccountNotice } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
 import { SearchField } from '../ui/search-field.tsx';
 import type { ScreenProps } from '../routes.ts';
-import { IconButton, Label } from '../ui/controls.tsx';
+import { FoundRow } from '../search/found-row.tsx';
+import { SearchStatus, useMessageSearch } from '../search/message-search.tsx';
+import { Chips } from '../ui/chips.tsx';
+import { IconButton } from '../ui/controls.tsx';
+import { SectionTitle } from '../ui/rows.tsx';
 import { EmptyState, Header, Note, Screen, Spinner } from '../ui/screen.tsx';
-import { useColors } from '../ui/theme.ts';
 import { ChatMenu } from './chat-menu.tsx';
 import { ListRow } from './list-row.tsx';
 
@@ -26,23 +29,31 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
   const [filter, setFilter] = useState<Filter>('all');
   const [text, setText] = useState('');
   const [selected, setSelected] = useState<ConversationRow>();
-  const [{ rows, total, freshness }] = useConversations({ filter, text }, ROWS_MAX);
+  const isSearching = text.trim() !== '';
+  const [{ rows, total, freshness }] = useConversations(
+    { filter: isSearching ? 'all' : filter, text },
+    ROWS_MAX,
+  );
   const isGuest = useMe().kind === 'guest';
+  const messages = useMessageSearch({ text: isGuest ? '' : text });
+  const hasMessageSearch = isSearching && !isGuest;
   const { phase, slow } = useConnection();
-  const isUnfiltered = filter === 'all' && text === '';
+  const isUnfiltered = filter === 'all' && !isSearching;
   const isLoading =
     freshness === 'catching-up' || (isUnfiltered && phase === 'connecting' && !slow);
   const hint = isUnfiltered && !isGuest ? strings.emptyListHint : strings.emptyFilterHint;
+  const renderItem = ({ item }: { item: ConversationRow | FoundMessage }) =>
+    'snippet' in item ? (
+      <>
+        {item === messages.hits[0] && <SectionTitle title={strings.messagesTitle} />}
+        <FoundRow hit={item} onPress={(target) => navigation.push('chat', target)} />
+      </>
+    ) : (
+      <ListRow row={item} onMenu={setSelected} />
+    );
   return (
     <Screen>
       <Header title={strings.views.chats}>
-        {!isGuest && (
-          <IconButton
-            icon="search"
-            label={strings.searchMessages}
-            onPress={() => navigation.navigate('search')}
-          />
-        )}
         <IconButton
           icon="settings"
           label={strings.settings}
@@ -57,61 +68,43 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
         )}
       </Header>
       <FlatList
-        data={rows}
+        data={[...rows, ...messages.hits]}
+        keyExtractor={(item) =>
+          'snippet' in item ? `${item.conversationId}/${item.sequence}` : item.id
+        }
         contentContainerStyle={{ flexGrow: 1 }}
-        renderItem={({ item }) => <ListRow row={item} onMenu={setSelected} />}
+        renderItem={renderItem}
+        onEndReached={messages.loadMore}
         keyboardShouldPersistTaps="handled"
         keyboardDismissMode="on-drag"
         ListHeaderComponent={
           <>
             <AccountNotice />
-            <SearchField label={strings.searchChats} value={text} onChange={setText} />
-            <Filters filter={filter} onChange={setFilter} />
+            <SearchField label={strings.find} value={text} onChange={setText} />
+            {!isSearching && (
+              <Chips label={strings.filter} choices={FILTERS} value={filter} onChange={setFilter} />
+            )}
           </>
         }
-        ListFooterComponent={total > ROWS_MAX ? <Note text={strings.olderChatsHint} /> : undefined}
+        ListFooterComponent={
+          hasMessageSearch ? (
+            <SearchStatus
+              search={messages}
+              emptyText={rows.length === 0 ? strings.noResults : ''}
+            />
+          ) : total > ROWS_MAX ? (
+            <Note text={strings.olderChatsHint} />
+          ) : undefined
+        }
         ListEmptyComponent={
-          isLoading ? <Spinner /> : <EmptyState title={strings.noChats} text={hint} />
+          hasMessageSearch ? undefined : isLoading ? (
+            <Spinner />
+          ) : (
+            <EmptyState title={strings.noChats} text={hint} />
+          )
         }
       />
       {selected && <ChatMenu id={selected.id} onClose={() => setSelected(undefined)} />}
     </Screen>
   );
 }
-
-function Filters({ filter, onChange }: { filter: Filter; onChange: (filter: Filter) => void }) {
-  const colors = useColors();
-  return (
-    <View role="radiogroup" aria-label={strings.filter} style={styles.filters}>
-      {FILTERS.map(([name, label]) => (
-        <Pressable
-          key={name}
-          role="radio"
-          aria-checked={name === filter}
-          hitSlop={6}
-          onPress={() => onChange(name)}
-          style={[
-            styles.filter,
-            { backgroundColor: name === filter ? colors.accent : colors.field },
-          ]}
-        >
-          <Label size="small" color={name === filter ? 'onAccent' : 'muted'} style={styles.bold}>
-            {label}
-          </Label>
-        </Pressable>
-      ))}
-    </View>
-  );
-}
-
-const styles = StyleSheet.create({
-  filters: {
-    flexDirection: 'row',
-    flexWrap: 'wrap',
-    gap: 8,
-    paddingHorizontal: 16,
-    paddingVertical: 6,
-  },
-  filter: { paddingHorizontal: 14, paddingVertical: 7, borderRadius: 16 },
-  bold: { fontWeight: '600' },
-});

@@ -3,7 +3,7 @@ import type { Conversation, MessageRow } from '@parley/sdk';
 import { clampRatio, formatDuration, getFileKind } from '@parley/sdk/internal';
 import { useSendState } from '@parley/sdk/react';
 import { createContext, useContext } from 'react';
-import { Image, Pressable, StyleSheet, View } from 'react-native';
+import { Image, Pressable, StyleSheet, View, type ViewStyle } from 'react-native';
 import { strings } from '../i18n/strings.ts';
 import { IconButton, Label } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -37,7 +37,7 @@ export function listTiles(conversationId: string, row: MessageRow): FileRef[] {
   return listFiles(conversationId, row).filter(isTile);
 }
 
-function isTile({ file }: FileRef): boolean {
+export function isTile({ file }: FileRef): boolean {
   return /picture|video/.test(getFileKind(file));
 }
 
@@ -59,7 +59,7 @@ export function Attachments({ conversation, row, isFirst, onLongPress }: Attachm
             <Tile
               key={ref.index}
               {...{ ...ref, onLongPress }}
-              isAlone={tiles.length === 1}
+              size={tiles.length === 1 ? getFullSize(ref) : styles.small}
               onPress={() => view?.({ key: row.key, position })}
             />
           ))}
@@ -75,14 +75,19 @@ export function Attachments({ conversation, row, isFirst, onLongPress }: Attachm
   );
 }
 
-function Tile(props: ItemProps & { isAlone: boolean; onPress: () => void }) {
+function getFullSize({ file }: FileRef): ViewStyle {
+  const ratio = clampRatio({ width: file.width || 4, height: file.height || 3 });
+  return { flexGrow: 1, aspectRatio: Math.max(0.75, ratio) };
+}
+
+export function Tile(
+  props: FileRef & { size: ViewStyle; onPress: () => void; onLongPress: () => void },
+) {
   const { inset } = useColors();
-  const { file, row, isAlone } = props;
+  const { file, row, size } = props;
   const isVideo = getFileKind(file) === 'video';
   const hasImage = !isVideo || (file.thumbnail !== undefined && row.sequence !== undefined);
   const { uri, error } = useImage(props, 'thumbnail', hasImage);
-  const ratio = clampRatio({ width: file.width || 4, height: file.height || 3 });
-  const size = isAlone ? { flexGrow: 1, aspectRatio: Math.max(0.75, ratio) } : styles.small;
   const duration = formatDuration(file.durationMs ?? 0);
   return (
     <Pressable

@@ -12,7 +12,7 @@ import { toFileProblem } from './file-problems.ts';
 
 export interface FileRef {
   readonly conversationId: string;
-  readonly row: MessageRow;
+  readonly row: Pick<MessageRow, 'key' | 'sequence'>;
   readonly index: number;
   readonly file: Attachment;
 }

@@ -24,7 +24,7 @@ import { EditGroup } from './edit-group.tsx';
 import { Hero } from '../account/hero.tsx';
 import { InviteLinks } from './invite-links.tsx';
 import { MemberMenu } from './member-menu.tsx';
-import { MuteRow } from './mute.tsx';
+import { ChatRows } from './chat-rows.tsx';
 import { SearchField } from '../ui/search-field.tsx';
 import { useTitle } from '../account/use-title.ts';
 import { UserRow } from './user-row.tsx';
@@ -138,7 +138,7 @@ function GroupRows({ conversation }: { conversation: Conversation }) {
       />
       {info.role !== undefined && (
         <Section>
-          <MuteRow conversation={conversation} />
+          <ChatRows conversation={conversation} />
         </Section>
       )}
       <EncryptionRows conversation={conversation} />

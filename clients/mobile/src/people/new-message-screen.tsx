@@ -16,6 +16,7 @@ import { UserRow } from './user-row.tsx';
 const SHORTCUTS = [
   ['groups', 'group', strings.newGroup, 'newGroup'],
   ['channels', 'hash', strings.browseChannels, 'channels'],
+  [undefined, 'invite', strings.invitePeople, 'invitePeople'],
   ['invites', 'link', strings.haveInvitation, 'invitation'],
 ] as const;
 
@@ -23,11 +24,11 @@ export function NewMessageScreen({ navigation }: ScreenProps<'newMessage'>) {
   const [text, setText] = useState('');
   const hasFeature = useHasFeature();
   const me = useMe().userId;
-  const shortcuts = SHORTCUTS.filter(([feature]) => text === '' && hasFeature(feature)).map(
-    ([, icon, title, route]) => (
-      <Row key={route} icon={icon} title={title} onPress={() => navigation.navigate(route)} />
-    ),
-  );
+  const shortcuts = SHORTCUTS.filter(
+    ([feature]) => text === '' && (feature === undefined || hasFeature(feature)),
+  ).map(([, icon, title, route]) => (
+    <Row key={route} icon={icon} title={title} onPress={() => navigation.navigate(route)} />
+  ));
   return (
     <Screen>
       <Header title={strings.newMessage} onBack={navigation.goBack} />

@@ -13,7 +13,7 @@ import { Row, Section } from '../ui/rows.tsx';
 import { Header, Screen } from '../ui/screen.tsx';
 import { Confirm } from '../ui/sheet.tsx';
 import { Hero } from '../account/hero.tsx';
-import { MuteRow } from './mute.tsx';
+import { ChatRows } from './chat-rows.tsx';
 import { useRowAction } from './use-row-action.ts';
 import { describeUser } from './user-row.tsx';
 
@@ -43,7 +43,7 @@ export function PersonScreen({ navigation, route }: ScreenProps<'person'>) {
               onPress={() => openChat(navigation, { peer: userId })}
             />
           )}
-          {hasChat && <MuteRow conversation={conversation} />}
+          {hasChat && <ChatRows conversation={conversation} />}
         </Section>
         {hasChat && <EncryptionRows conversation={conversation} />}
         {me.kind !== 'guest' && userId !== me.userId && user?.kind !== 'deleted' && (

@@ -1,11 +1,11 @@
 /** Deletes the account after explaining the consequences and verifying the user. */
 import { ClientError } from '@parley/sdk';
-import { createAuth, signInWays } from '@parley/sdk/auth';
+import { createAuth } from '@parley/sdk/auth';
 import { useHasFeature } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
-import { useCallback, useState } from 'react';
+import { useState } from 'react';
 import { View } from 'react-native';
-import { fetchServer } from '../account/find-server.ts';
+import { type Proof, useProof } from '../account/use-proof.ts';
 import { useAccountActions, useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import { signInWithProvider } from '../joining/provider.ts';
@@ -16,22 +16,9 @@ import { useAction } from '../ui/errors.ts';
 import { SwitchRow } from '../ui/rows.tsx';
 import { EmptyState, ErrorText, Form, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { showToast } from '../ui/toast.tsx';
-import { useRequest } from '../ui/use-request.ts';
-
-type Proof = 'password' | 'provider' | 'none';
 
 export function DeleteAccountScreen({ navigation }: ScreenProps<'deleteAccount'>) {
-  const { url } = useSession();
-  const { auth } = useAccountActions();
-  const isGuest = useMe().kind === 'guest';
-  const proof = useRequest(
-    useCallback(async (): Promise<Proof> => {
-      if (isGuest) return 'none';
-      const [own, { policy }] = await Promise.all([signInWays(auth).get(), fetchServer(url)]);
-      if (own.hasPassword && policy.passwords) return 'password';
-      return policy.provider === undefined ? 'none' : 'provider';
-    }, [auth, url, isGuest]),
-  );
+  const proof = useProof();
   return (
     <Screen>
       <Header title={strings.settingsPages.deletion} onBack={() => navigation.goBack()} />

@@ -32,6 +32,7 @@ const PATHS = {
   group:
     'M9 5a3.5 3.5 0 1 0 0 7a3.5 3.5 0 1 0 0-7M2.5 20a6.5 5.5 0 0 1 13 0M16 5.3a3.5 3.5 0 0 1 0 6.4M18 15a5.5 5.5 0 0 1 3.5 5',
   hash: 'M10 4L8 20M16 4l-2 16M4.5 9H20M4 15h15.5',
+  invite: 'M10 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8M2.5 21a7.5 6 0 0 1 15 0M19.5 8v6M16.5 11h6',
   key: 'M8 12a4 4 0 1 0 0 8a4 4 0 1 0 0-8M11 13l9-9M16 8l3 3',
   leave: 'M10 4H5v16h5M10 12h10M16 8l4 4l-4 4',
   link: 'M10 14l4-4M11 7l1.5-1.5a4.2 4.2 0 0 1 6 6L17 13M13 17l-1.5 1.5a4.2 4.2 0 0 1-6-6L7 11',
@@ -44,11 +45,14 @@ const PATHS = {
   play: 'M8 5v14l11-7z',
   plus: 'M12 5v14M5 12h14',
   reply: 'M9 5l-6 6l6 6M3 11h11a7 7 0 0 1 7 7v1',
+  redirect: 'M15 5l6 6l-6 6M21 11H10a7 7 0 0 0-7 7v1',
   scan: 'M4 9V4h5M15 4h5v5M20 15v5h-5M9 20H4v-5M8 12h8',
   search: 'M10.5 4a6.5 6.5 0 1 0 0 13a6.5 6.5 0 1 0 0-13M15.5 15.5L20 20',
   share: 'M12 15V3M8 7l4-4l4 4M5 12v9h14v-9',
   shield: 'M12 3l8 3v6c0 4.5-3.5 8-8 9c-4.5-1-8-4.5-8-9V6zM8.5 12l2.5 2.5l4.5-5',
+  sideways: 'M3 12h18M7 8l-4 4l4 4M17 8l4 4l-4 4',
   stop: 'M7 7h10v10H7z',
+  timer: 'M12 6a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15M12 10v3.5l2 2M9.5 2.5h5',
   trash: 'M4 7h16M9 7V4h6v3M6 7l1 14h10l1-14M10 11v6M14 11v6',
   video: 'M3 6h13v12H3zM16 10.5L21 7v10l-5-3.5',
   settings:
@@ -57,7 +61,7 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-const MIRRORED: ReadonlySet<IconName> = new Set(['back', 'forward', 'leave', 'reply']);
+const MIRRORED: ReadonlySet<IconName> = new Set(['back', 'forward', 'leave', 'redirect', 'reply']);
 
 export function Icon({ name, color, size = 24 }: { name: IconName; color: Color; size?: number }) {
   const stroke = useColors()[color];

@@ -15,10 +15,13 @@ interface RowProps {
   readonly kind?: 'danger' | undefined;
   /** Makes the row a checkbox. */
   readonly isChecked?: boolean;
+  /** Makes the checkbox a radio button. */
+  readonly isRadio?: boolean;
   readonly onPress?: (() => void) | undefined;
 }
 
-export function Row({ title, detail, icon, start, end, kind, isChecked, onPress }: RowProps) {
+export function Row(props: RowProps) {
+  const { title, detail, icon, start, end, kind, isChecked, isRadio, onPress } = props;
   const { field, accent, muted } = useColors();
   const content = (
     <>
@@ -47,7 +50,7 @@ export function Row({ title, detail, icon, start, end, kind, isChecked, onPress 
   if (onPress === undefined) return <View style={styles.row}>{content}</View>;
   return (
     <Pressable
-      role={isChecked === undefined ? 'button' : 'checkbox'}
+      role={isChecked === undefined ? 'button' : isRadio ? 'radio' : 'checkbox'}
       aria-checked={isChecked}
       onPress={onPress}
       style={({ pressed }) => [styles.row, pressed && { backgroundColor: field }]}

@@ -1,4 +1,6 @@
-import { StyleSheet, TextInput } from 'react-native';
+import { StyleSheet, TextInput, View } from 'react-native';
+import { strings } from '../i18n/strings.ts';
+import { IconButton } from './controls.tsx';
 import { useColors } from './theme.ts';
 
 interface SearchFieldProps {
@@ -11,30 +13,31 @@ interface SearchFieldProps {
 export function SearchField({ label, value, autoFocus = false, onChange }: SearchFieldProps) {
   const { text, muted, field } = useColors();
   return (
-    <TextInput
-      aria-label={label}
-      placeholder={label}
-      placeholderTextColor={muted}
-      autoCapitalize="none"
-      autoCorrect={false}
-      autoFocus={autoFocus}
-      clearButtonMode="always"
-      enterKeyHint="search"
-      maxLength={100}
-      value={value}
-      onChangeText={onChange}
-      style={[styles.field, { color: text, backgroundColor: field }]}
-    />
+    <View style={styles.box}>
+      <TextInput
+        aria-label={label}
+        placeholder={label}
+        placeholderTextColor={muted}
+        autoCapitalize="none"
+        autoCorrect={false}
+        autoFocus={autoFocus}
+        enterKeyHint="search"
+        maxLength={100}
+        value={value}
+        onChangeText={onChange}
+        style={[styles.field, { color: text, backgroundColor: field }]}
+      />
+      {value !== '' && (
+        <View style={styles.clear}>
+          <IconButton icon="close" label={strings.clearSearch} onPress={() => onChange('')} />
+        </View>
+      )}
+    </View>
   );
 }
 
 const styles = StyleSheet.create({
-  field: {
-    minHeight: 44,
-    marginHorizontal: 16,
-    marginVertical: 8,
-    paddingHorizontal: 14,
-    borderRadius: 12,
-    fontSize: 16,
-  },
+  box: { justifyContent: 'center', marginHorizontal: 16, marginVertical: 8 },
+  field: { minHeight: 44, paddingStart: 14, paddingEnd: 44, borderRadius: 12, fontSize: 16 },
+  clear: { position: 'absolute', end: 0 },
 });

@@ -1,5 +1,11 @@
 /** Formats times with `Intl.DateTimeFormat`, because Hermes has no `Intl.RelativeTimeFormat`. */
+import { splitTimer } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
+
+export function formatTimer(durationMs: number): string {
+  return strings.timerLength(...splitTimer(durationMs));
+}
+
 export function formatTime(timeMs: number): string {
   return new Date(timeMs).toLocaleTimeString(undefined, { hour: 'numeric', minute: '2-digit' });
 }

@@ -284,9 +284,8 @@ stepInGroup('votes in a poll', async () => {
 });
 
 step('searches everywhere, also after a time offline, and opens the result', async () => {
-  await tap('Search messages');
   day.phone.goOffline();
-  await type('Search messages', 'aboard');
+  await type('Search', 'aboard');
   await see(/^You’re offline/);
   day.phone.goOnline();
   await tap('Ben Okafor: Welcome aboard');
@@ -296,7 +295,7 @@ step('searches everywhere, also after a time offline, and opens the result', asy
   await tap('Bring rope');
   await until(() => findAll('Bring rope').some(isInTarget));
   await back();
-  await back();
+  await tap('Clear search');
 });
 
 function isInTarget(view: ReturnType<typeof findAll>[number] | null): boolean {
@@ -350,8 +349,7 @@ step('formats, edits and searches in an encrypted chat', async () => {
   await tap('Save');
   await getRow('The red one').locator('.mention[data-me=true]').waitFor();
   await back();
-  await tap('Search messages');
-  await type('Search messages', 'under');
+  await type('Search', 'under');
   await tap('The key is under the pot');
   await until(() => findAll('The key is under the pot').some(isInTarget));
   await day.resume();

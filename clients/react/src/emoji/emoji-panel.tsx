@@ -1,12 +1,17 @@
 /** The emoji picker, with search, category tabs and custom emoji. */
 import { useMe } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
-import { useHasFeature } from '@parley/sdk/internal';
+import {
+  EMOJI_CATEGORIES,
+  searchEmoji,
+  type StandardEmoji,
+  useHasFeature,
+} from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { canonicalEmoji } from '@parley/sdk/portable/text/emoji-forms';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
-import { loadStandardEmoji, searchEmoji, type StandardEmoji } from './picker-data.ts';
+import { loadStandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { useHost } from '../ui/host.ts';
 import { getFlip } from '../i18n/direction.ts';
@@ -18,18 +23,7 @@ export interface EmojiPanelProps {
 }
 
 const CUSTOM_GROUP = -1;
-const CATEGORIES = [
-  ['smileys', '😀', 0],
-  ['people', '👋', 1],
-  ['nature', '🌿', 3],
-  ['food', '🍔', 4],
-  ['travel', '🚗', 5],
-  ['activities', '⚽', 6],
-  ['objects', '💡', 7],
-  ['symbols', '🔣', 8],
-  ['flags', '🚩', 9],
-  ['custom', '⭐', CUSTOM_GROUP],
-] as const;
+const CATEGORIES = [...EMOJI_CATEGORIES, ['custom', '⭐', CUSTOM_GROUP]] as const;
 type Category = (typeof CATEGORIES)[number];
 const COLUMNS = 8;
 const RESULTS_MAX = 160;

@@ -1,15 +1,6 @@
 /** Loads the standard emoji in the user's language, without those that this device cannot display. */
-import { foldForSearch } from '@parley/sdk';
+import { fetchStandardEmoji, type StandardEmoji } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
-
-export interface StandardEmoji {
-  readonly emoji: string;
-  readonly label: string;
-  /** The category's number in Emojibase. */
-  readonly group: number;
-  readonly version: number;
-  readonly tags?: readonly string[];
-}
 
 /** Every supported system has the emoji up to this Unicode version. */
 const BASELINE_VERSION = 12;
@@ -19,10 +10,7 @@ let cached: readonly StandardEmoji[] | undefined;
 
 export async function loadStandardEmoji(serverUrl = ''): Promise<readonly StandardEmoji[]> {
   if (cached !== undefined) return cached;
-  const response = await fetch(
-    `${serverUrl.replace(/\/$/, '')}/emoji/${strings.emojiData}/data.json`,
-  );
-  const all = (await response.json()) as StandardEmoji[];
+  const all = await fetchStandardEmoji(serverUrl, strings.emojiData);
   const context = document.createElement('canvas').getContext('2d');
   if (context === null) return all;
   context.font = `${PROBE_PX}px sans-serif`;
@@ -33,18 +21,4 @@ export async function loadStandardEmoji(serverUrl = ''): Promise<readonly Standa
       version <= BASELINE_VERSION || Math.abs(context.measureText(emoji).width - width) < width / 5,
   );
   return cached;
-}
-
-/** Returns the matches, starting with the shortest names that contain the query, so that Enter picks the closest emoji. */
-export function searchEmoji(all: readonly StandardEmoji[], query: string): StandardEmoji[] {
-  const folded = foldForSearch(query);
-  const rank = ({ label }: StandardEmoji): number =>
-    foldForSearch(label).includes(folded) ? label.length : Number.MAX_SAFE_INTEGER;
-  return all.filter(matchEmoji(query)).sort((a, b) => rank(a) - rank(b));
-}
-
-/** Also matches inside a word, because compounds and the Arabic article attach to it. */
-export function matchEmoji(query: string): (emoji: StandardEmoji) => boolean {
-  const folded = foldForSearch(query);
-  return ({ label, tags = [] }) => foldForSearch([label, ...tags].join('\n')).includes(folded);
 }

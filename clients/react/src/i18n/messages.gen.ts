@@ -62,7 +62,16 @@ export type Messages = {
   you: string;
   youName: string;
   timerChanged: (by: string, time: string) => string;
+  timer: {
+    off: string;
+    note: string;
+    adminsOnly: string;
+    legacy: (time: string) => string;
+    adopt: string;
+    dismiss: string;
+  };
   vanishingMessage: string;
+  vanishing: string;
   online: (count: number) => string;
   isTyping: (name: string) => string;
   firstDecides: string;
@@ -92,8 +101,28 @@ export type Messages = {
   reply: string;
   guestBadge: string;
   forwarded: string;
+  forward: string;
   copy: string;
   copyText: string;
+  otherReaction: string;
+  addReaction: string;
+  emojiData: string;
+  findEmoji: string;
+  noEmoji: string;
+  emojiCategories: {
+    smileys: string;
+    people: string;
+    nature: string;
+    food: string;
+    travel: string;
+    activities: string;
+    objects: string;
+    symbols: string;
+    flags: string;
+    custom: string;
+  };
+  emojiResults: string;
+  emojiNotLoaded: string;
   edit: string;
   delete: string;
   discard: string;
@@ -314,7 +343,6 @@ export type Messages = {
   whatIsWrong: string;
   reportNote: string;
   reported: string;
-  emojiData: string;
   revealShort: string;
   concealShort: string;
   showPassword: string;
@@ -375,7 +403,6 @@ export type Messages = {
   muteShort: string;
   group: string;
   someoneInText: string;
-  vanishing: string;
   timerLocale: string;
   remindMe: string;
   plaintextAbove: string;
@@ -400,11 +427,9 @@ export type Messages = {
   unknownMessage: string;
   archivedNotice: string;
   react: string;
-  otherReaction: string;
   reactions: string;
   whoReacted: string;
   lastReply: (when: string) => string;
-  forward: string;
   forwardedFrom: (name: string) => string;
   pinMessage: string;
   unpinMessage: string;
@@ -480,14 +505,6 @@ export type Messages = {
   partlyUnavailable: string;
   readOnly: string;
   tooManyDefaults: string;
-  timer: {
-    off: string;
-    note: string;
-    adminsOnly: string;
-    legacy: (time: string) => string;
-    adopt: string;
-    dismiss: string;
-  };
   schedule: {
     title: string;
     editTitle: string;
@@ -533,32 +550,15 @@ export type Messages = {
     delayed: string;
     errors: Readonly<Record<string, string>>;
   };
-  addReaction: string;
   moreMessageActions: string;
   reactWith: (emoji: string) => string;
   reactedWith: (emoji: string, more: number) => string;
-  findEmoji: string;
-  noEmoji: string;
   sentAt: (time: string) => string;
   waitedUntil: (written: string, sent: string) => string;
   readTitle: string;
   deliveredTitle: string;
   waitingTitle: string;
   ifLate: string;
-  emojiCategories: {
-    smileys: string;
-    people: string;
-    nature: string;
-    food: string;
-    travel: string;
-    activities: string;
-    objects: string;
-    symbols: string;
-    flags: string;
-    custom: string;
-  };
-  emojiResults: string;
-  emojiNotLoaded: string;
   emojiOffline: string;
   noCustomEmoji: string;
   addEmoji: string;

@@ -1,4 +1,5 @@
 /** Offers the way to invite someone that the server's sign-up policy allows. */
+import { formatSignupLink } from '@parley/sdk/internal';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
@@ -39,7 +40,7 @@ export function ServerInvite({
         )}
       </>
     );
-  const link = `${location.origin}/?signup`;
+  const link = formatSignupLink(`${location.origin}/`);
   if (renderLink !== undefined) return renderLink(link);
   return (
     <>

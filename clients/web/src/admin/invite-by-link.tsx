@@ -2,7 +2,7 @@
 import { type ReactNode, useId, useRef, useState } from 'react';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
-import { parseJoinCode } from '@parley/sdk/internal';
+import { formatSignupLink, parseJoinCode } from '@parley/sdk/internal';
 import { ShareLink } from '../account/share-link.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AdminError, getErrorText, useAdmin } from './admin-client.ts';
@@ -39,7 +39,7 @@ export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkP
     const { code = '', invite: { expireTimeMs } = {} } = await admin.call('CreateInvite', request);
     hasCreated.current = true;
     setCreated({
-      link: `${location.origin}${path}?invite=${encodeURIComponent(code)}`,
+      link: formatSignupLink(location.origin + path, code),
       note: adminStrings.inviteTerms(
         request.uses,
         expireTimeMs ? times.formatDateTime(expireTimeMs) : '',

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 800;
+export const MESSAGE_COUNT = 802;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -35,6 +35,14 @@ export type Messages = {
   passwordNote: string;
   invitationCode: string;
   inviteOnlyNotice: string;
+  invitePeople: string;
+  invitedOnly: string;
+  adminCreatesAccounts: string;
+  createInvitation: string;
+  anyoneCanSignUp: string;
+  inviteQrCode: string;
+  shareInvite: string;
+  copyInvite: string;
   deviceWantsLink: (name: string) => string;
   reviewDevice: string;
   recoveryKey: string;
@@ -45,6 +53,17 @@ export type Messages = {
   turnOn: string;
   browseChannels: string;
   searchChat: string;
+  find: string;
+  messagesTitle: string;
+  noResults: string;
+  nothingShared: string;
+  searchTabs: {
+    media: string;
+    file: string;
+    link: string;
+    all: string;
+    pins: string;
+  };
   cannotLookUp: string;
   looking: string;
   memberCount: (count: number) => string;
@@ -197,6 +216,12 @@ export type Messages = {
   searchUnavailable: string;
   searchFailed: string;
   searchIncomplete: string;
+  askForwardOut: string;
+  askForwardOutMore: string;
+  askForwardNew: string;
+  askForwardNewMore: string;
+  forwardDisappearing: string;
+  forwardedTo: string;
   profile: {
     edit: string;
     title: string;
@@ -303,7 +328,6 @@ export type Messages = {
     below: (count: string) => string;
   };
   newConversation: string;
-  find: string;
   findPeople: string;
   startCall: (video: boolean) => string;
   joinCall: string;
@@ -399,8 +423,6 @@ export type Messages = {
   newMembersRead: string;
   guestLinkRequired: string;
   noGuestsHere: string;
-  askForwardOut: string;
-  askForwardOutMore: string;
   encryptedDataNote: string;
   exportEncrypted: string;
   lockedData: string;
@@ -522,7 +544,6 @@ export type Messages = {
     hint: string;
     unreadable: string;
   };
-  messagesTitle: string;
   moreMessages: string;
   nobodyElseFound: string;
   everybodyIn: string;
@@ -545,16 +566,8 @@ export type Messages = {
   write: string;
   quietHarbour: string;
   quietHarbourMore: (hasUsers: boolean) => string;
-  copyInvite: string;
   thisComputerOnly: string;
-  invitedOnly: string;
-  adminCreatesAccounts: string;
-  createInvitation: string;
   hereAlready: string;
-  invitePeople: string;
-  anyoneCanSignUp: string;
-  inviteQrCode: string;
-  shareInvite: string;
   endedInvite: {
     used: string;
     expired: string;
@@ -657,16 +670,7 @@ export type Messages = {
   userDataLimits: Readonly<Record<string, string>>;
   searchIn: string;
   groupDmsTitle: string;
-  searchTabs: {
-    all: string;
-    media: string;
-    file: string;
-    link: string;
-    pins: string;
-  };
   searchHelp: string;
-  noResults: string;
-  nothingShared: string;
   noPins: string;
   notesKeywords: string;
   searchErrors: {
@@ -811,8 +815,6 @@ export type Messages = {
     failed: string;
     skipped: string;
   };
-  forwardDisappearing: string;
-  forwardedTo: string;
   noThreads: string;
   noThreadsHint: string;
   threadsOffline: string;

@@ -1,12 +1,12 @@
 /** Resolves the names in a search's filters to IDs and runs the search. */
 import { type Found, type FoundStore, listChannels, matchesName } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { useCallback, useEffect, useMemo, useState } from 'react';
+import { useCallback, useEffect, useMemo } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';
-import { useConversationSearch, useUserSearch } from '@parley/sdk/internal';
+import { useConversationSearch, useDebounced, useUserSearch } from '@parley/sdk/internal';
 
 export interface MessageSearch {
   readonly search: FoundStore | undefined;
@@ -23,8 +23,6 @@ interface ResolvedName {
   readonly status?: string;
   readonly isPending?: boolean;
 }
-
-const DEBOUNCE_MS = 300;
 
 export function useMessageSearch(input: string, conversationId?: string): MessageSearch {
   const client = useClient();
@@ -107,14 +105,4 @@ function useNamedConversation(name = ''): ResolvedName {
   const [first, second] = all.some(isExact) ? all.filter(isExact) : all;
   if (first === undefined) return { status: strings.unknownChat(name) };
   return second === undefined ? { id: first.id } : { status: strings.ambiguousChat(name) };
-}
-
-/** Updates the text only after a short pause in typing. */
-function useDebounced(text: string): string {
-  const [settled, setSettled] = useState('');
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  return text === '' ? '' : settled;
 }

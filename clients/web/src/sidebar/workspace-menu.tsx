@@ -1,12 +1,11 @@
 /** The menu behind the workspace's name, and the dialogs that only it opens. */
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { InviteSheet } from '../onboarding/invite-people.tsx';
-import { useIsAdmin } from '../account/use-is-admin.ts';
 import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import type { ListPaneProps } from '../list/list-pane-props.ts';
 import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
 import { openPage } from '../navigation/route.ts';
-import { useHasFeature } from '@parley/sdk/internal';
+import { useHasFeature, useIsAdmin } from '@parley/sdk/internal';
 import { strings } from '../i18n/strings.ts';
 import { EditFoldersSheet } from '../user-data/folder-sheets.tsx';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';

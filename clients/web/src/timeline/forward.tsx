@@ -1,10 +1,9 @@
 /** A picker for the destination of a forwarded message, which can be a conversation or a user found by name. */
-import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { isKnownPlaintext } from '@parley/sdk/internal';
+import { useForward } from '@parley/sdk/internal';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { SearchResults } from '../search/search-results.tsx';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
@@ -17,28 +16,22 @@ export function ForwardSheet(props: ForwardSheetProps): ReactNode {
   const client = useClient();
   const showToast = useToast();
   const [text, setText] = useState('');
-  const [pendingTarget, setPendingTarget] = useState<Conversation | undefined>(undefined);
-  const forwardTo = (to: Conversation): void => {
-    conversation.forward(messageKey, to);
+  const { phase } = useEncryption();
+  const onDone = (): void => {
     close();
     showToast(strings.forwardedTo);
   };
-  const { phase } = useEncryption();
-  const choose = (to: Conversation): void => {
-    const isOut = conversation.info.get().encrypted && isKnownPlaintext(to.info.get(), phase);
-    if (isOut) setPendingTarget(to);
-    else forwardTo(to);
-  };
-  if (pendingTarget !== undefined) {
+  const { choose, warning } = useForward({ conversation, messageKey, phase, strings, onDone });
+  if (warning !== undefined) {
     return (
       <Sheet title={strings.forward} close={close}>
         <div className="sheet-body">
           <InlineConfirm
-            question={strings.askForwardOut}
-            follows={strings.askForwardOutMore}
+            question={warning.question}
+            follows={warning.detail}
             yes={strings.forward}
-            onCancel={() => setPendingTarget(undefined)}
-            onConfirm={() => forwardTo(pendingTarget)}
+            onCancel={warning.cancel}
+            onConfirm={warning.confirm}
           />
         </div>
       </Sheet>

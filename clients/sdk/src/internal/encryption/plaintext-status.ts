@@ -23,3 +23,16 @@ export function isKnownPlaintext(
 export function wouldStartPlaintext({ onServer, plainBecause }: EncryptionInfo): boolean {
   return !onServer && (plainBecause === 'here' || plainBecause === 'there');
 }
+
+/**
+ * Returns why the user must confirm a forward, or undefined if it reveals nothing to the server. `undecided` is a new
+ * direct conversation, which starts unencrypted if one of its users turns out to have no keys.
+ */
+export function getForwardRisk(
+  from: Pick<Info, 'encrypted'>,
+  to: EncryptionInfo,
+  phase: EncryptionState['phase'],
+): 'plaintext' | 'undecided' | undefined {
+  if (!from.encrypted || to.encrypted) return undefined;
+  return isKnownPlaintext(to, phase) ? 'plaintext' : 'undecided';
+}

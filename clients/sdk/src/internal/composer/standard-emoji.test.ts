@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { matchEmoji, searchEmoji } from './picker-data.ts';
+import { matchEmoji, searchEmoji } from './standard-emoji.ts';
 
 describe('emoji search', () => {
   for (const [query, tag] of [
@@ -18,5 +18,18 @@ describe('emoji search', () => {
     const labels = ['وجه مبتسم', 'قلب مع سهم', 'قلب أحمر'];
     const all = labels.map((label) => ({ emoji: '', label, group: 0, version: 1, tags: ['قلب'] }));
     assert.deepEqual(searchEmoji(all, 'قلب'), all.toReversed());
+  });
+
+  it('finds a typed emoji, with its skin tone', () => {
+    const like = {
+      emoji: '👍\ufe0f',
+      label: 'like',
+      group: 1,
+      version: 1,
+      skins: [{ emoji: '👍🏽' }],
+    };
+    const all = [{ emoji: '😀', label: 'grin', group: 0, version: 1 }, like];
+    assert.deepEqual(searchEmoji(all, '👍'), [like]);
+    assert.deepEqual(searchEmoji(all, '👍🏽'), [{ ...like, emoji: '👍🏽' }]);
   });
 });
