@@ -33,36 +33,8 @@ export async function openWebKit(
   return new WebDriverPage(async (command, { id, ...body }) => {
     if (command === 'TakeScreenshot') return takeScreenshot(session);
     const target = id === undefined ? session : `${session}/element/${id}`;
-    const result = await request(`${target}/${ENDPOINTS[command]}`, body);
-    const script = `(${acceptLeadingZeros.toString()})()`;
-    if (command === 'Navigate') await request(`${session}/execute/sync`, { script, args: [] });
-    return result;
+    return request(`${target}/${ENDPOINTS[command]}`, body);
   });
-}
-
-/**
- * Runs in the page. WebKitGTK rejects Ed25519 and X25519 keys whose first byte is zero, which is one in 256. The fault
- * is in its libgcrypt code, which Safari does not use: https://bugs.webkit.org/show_bug.cgi?id=307095
- */
-function acceptLeadingZeros(): void {
-  if (!isSecureContext) return;
-  const PKCS8_KEY_OFFSET = 16;
-  type Method = (...args: unknown[]) => Promise<unknown>;
-  const subtle = crypto.subtle as unknown as { generateKey: Method; importKey: Method };
-  const generateKey = subtle.generateKey.bind(subtle);
-  const importKey = subtle.importKey.bind(subtle);
-  subtle.generateKey = (...args) =>
-    generateKey(...args)
-      .catch(() => generateKey(...args))
-      .catch(() => generateKey(...args));
-  subtle.importKey = (format, data, algorithm, ...rest) => {
-    if (format !== 'pkcs8' || !JSON.stringify(algorithm).includes('X25519'))
-      return importKey(format, data, algorithm, ...rest);
-    const key = new Uint8Array(data as ArrayBuffer).slice();
-    // X25519 ignores the three lowest bits of a private key.
-    key[PKCS8_KEY_OFFSET] ||= 1;
-    return importKey(format, key, algorithm, ...rest);
-  };
 }
 
 /** Xvfb chooses a free display, and prints its number when it is ready. */

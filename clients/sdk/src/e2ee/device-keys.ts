@@ -5,6 +5,7 @@
  */
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
+import { registerSigningKeys } from './curve-keys.ts';
 import type { Account } from './group.ts';
 import { type Bytes, toUnshared, type Suite } from './suite.ts';
 import type { VaultKey } from './vault.ts';
@@ -53,8 +54,9 @@ export async function createDeviceKey({ hpke }: Suite): Promise<DeviceKey> {
 }
 
 export function toAccount(userId: UserId, secrets: Secrets): Account {
-  const { publicKey, privateKey } = secrets;
-  return { userId, publicKey: fromBase64(publicKey), privateKey: fromBase64(privateKey) };
+  const [publicKey, privateKey] = [fromBase64(secrets.publicKey), fromBase64(secrets.privateKey)];
+  registerSigningKeys(privateKey, publicKey);
+  return { userId, publicKey, privateKey };
 }
 
 export async function encryptHandover(

@@ -12,6 +12,7 @@ import type { Signature } from 'ts-mls/crypto/signature.js';
 import { constantTimeEqual } from 'ts-mls/util/constantTimeCompare.js';
 import { createCipher } from '../media/aes-gcm.ts';
 import { toBase64 } from '../media/bytes.ts';
+import { generateCurveKeys, importPrivateKey, X25519_API } from './curve-keys.ts';
 import { LruCache } from './lru-cache.ts';
 
 export type Bytes = Uint8Array<ArrayBuffer>;
@@ -48,6 +49,7 @@ class Kem extends DhkemX25519HkdfSha256 {
   constructor() {
     super();
     Object.assign(this._kdf, HKDF);
+    Object.assign(this._prim, { _api: X25519_API });
   }
 }
 
@@ -92,28 +94,21 @@ export async function createSuite(): Promise<Suite> {
 /** Ed25519. Private keys are in PKCS #8 format, and public keys are 32 raw bytes. */
 function createSignature(): Signature {
   const keys = new LruCache<Promise<CryptoKey>>(KEYS_MAX);
-  const importKey = (
-    format: 'pkcs8' | 'raw',
-    bytes: Uint8Array,
-    use: KeyUsage,
-  ): Promise<CryptoKey> =>
-    keys.of(toBase64(bytes), () =>
-      crypto.subtle.importKey(format, toUnshared(bytes), ED25519, false, [use]),
-    );
   return {
     async sign(privateKey, message) {
-      const key = await importKey('pkcs8', privateKey, 'sign');
+      const key = await keys.of(toBase64(privateKey), () =>
+        importPrivateKey(toUnshared(privateKey), ED25519, false, ['sign']),
+      );
       return new Uint8Array(await crypto.subtle.sign(ED25519, key, toUnshared(message)));
     },
     async verify(publicKey, message, signature) {
-      const key = await importKey('raw', publicKey, 'verify');
+      const key = await keys.of(toBase64(publicKey), () =>
+        crypto.subtle.importKey('raw', toUnshared(publicKey), ED25519, false, ['verify']),
+      );
       return crypto.subtle.verify(ED25519, key, toUnshared(signature), toUnshared(message));
     },
     async keygen() {
-      const { publicKey, privateKey } = (await crypto.subtle.generateKey(ED25519, true, [
-        'sign',
-        'verify',
-      ])) as CryptoKeyPair;
+      const { publicKey, privateKey } = await generateCurveKeys(ED25519, true, ['sign', 'verify']);
       return {
         publicKey: new Uint8Array(await crypto.subtle.exportKey('raw', publicKey)),
         signKey: new Uint8Array(await crypto.subtle.exportKey('pkcs8', privateKey)),
