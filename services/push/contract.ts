@@ -66,6 +66,8 @@ export interface PushMessage {
   readonly isUncounted?: boolean;
   /** A function, because only browsers need the result. */
   readonly listMarkers?: (() => PushMarkers) | undefined;
+  /** The sender of an encrypted DM. Only browsers receive this, because their push service cannot read the payload. */
+  readonly senderName?: string;
   /** Only browsers receive this, and only as much of it as fits. */
   readonly encrypted?: EncryptedContent | undefined;
   /** The number of messages that this notification represents. Only notifications about messages have it. */

@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { getCodec } from '../../proto/codec.ts';
 import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage } from './contract.ts';
+import { encodePayload } from './providers/payload.ts';
 import { buildPushMessage, type MessageContext } from './push-content.ts';
 
 const messages = getCodec(MessageSchema);
@@ -121,6 +122,19 @@ describe('notification content', () => {
     assert.equal(pushed.data['sealed'], 1);
     const hidden = buildPushMessage(createContext('', { message }), { preview: 'none' });
     assert.equal(hidden.data['sealed'], undefined);
+  });
+
+  it('names the sender of an encrypted DM only to a browser that allows it', () => {
+    const message = messages.decode(messages.encode({ content: { sealed: { countable: true } } }));
+    const isNamed = (preview: 'sender' | 'none', isBrowser: boolean, isGroup = false): boolean => {
+      const push = buildPushMessage(createContext('', { message, isGroup }), { preview });
+      return encodePayload(push, isBrowser).includes('Ana');
+    };
+    assert.equal(isNamed('sender', true), true);
+    assert.deepEqual(
+      [isNamed('sender', false), isNamed('none', true), isNamed('sender', true, true)],
+      [false, false, false],
+    );
   });
 
   it('shows long text on one line, truncated at a character boundary', () => {

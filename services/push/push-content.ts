@@ -54,6 +54,7 @@ export function buildPushMessage(
     badge,
     count: context.count,
     ...(context.language && { language: context.language }),
+    ...(isSealed && !isGroup && preview !== 'none' && { senderName: sender }),
     title: !isNamed ? '' : isGroup ? name || sender : sender,
     body: !isNamed ? '' : isGroup && name !== '' ? inGroup : text,
     data: {

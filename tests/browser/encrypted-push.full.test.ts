@@ -157,7 +157,7 @@ describe('an encrypted message to a closed web app', () => {
     const stored = await blank.evaluate<string>(DUMP_OWN_DATA);
     assert.match(stored, /"ring"/);
     const payload = await post(dm, 'Lunch at noon?');
-    assert.doesNotMatch(JSON.stringify(payload), /Lunch|Ben/);
+    assert.doesNotMatch(JSON.stringify(payload), /Lunch/);
     assert.deepEqual(await show(payload), ['Ben', 'Lunch at noon?']);
     assert.deepEqual(await show(await post(group, 'Dinner')), ['Family', 'Ben: Dinner']);
     await e2ee.changeKeys();
@@ -169,6 +169,26 @@ describe('an encrypted message to a closed web app', () => {
     assert.deepEqual(await show(later), ['Ben', 'New keys']);
     assert.deepEqual(await show(await post(group, 'Here too')), ['Family', 'Ben: Here too']);
     assert.equal(await blank.evaluate(DUMP_OWN_DATA), stored);
+  });
+
+  it('names the sender of a new DM, whom the device has never seen', async () => {
+    const { url } = fixture.server;
+    const own = createAuth({ url });
+    await own.signUp({ username: uniqueUsername('cy'), password: PASSWORD, displayName: 'Cy' });
+    const keys = endToEnd();
+    const transports = [await nodeWebSocket()];
+    const cy = createClient({ url, credential: own.credential, transports, e2ee: keys });
+    await cy.start();
+    try {
+      await waitFor(() => keys.state.get().phase === 'ready', 'Cy’s keys', SLOW);
+      const chat = cy.direct(dm.info.get().peer ?? assert.fail());
+      await keys.enable(chat.id);
+      const payload = await post(chat, 'It is me');
+      assert.equal(payload['sealed'], 1);
+      assert.deepEqual(await show(payload), ['Cy', FALLBACK]);
+    } finally {
+      await cy.stop();
+    }
   });
 
   it('describes files in the user’s language', async () => {
@@ -217,7 +237,7 @@ describe('an encrypted message to a closed web app', () => {
   it('falls back if storage hangs, or once the session’s state is removed', async () => {
     const payload = await post(dm, 'Still there?');
     await inWorker('indexedDB.open = () => Object.create(null); undefined');
-    assert.deepEqual(await show(payload), ['Parley', FALLBACK]);
+    assert.deepEqual(await show(payload), ['Ben', FALLBACK]);
     await inWorker('delete indexedDB.open');
     assert.deepEqual(await show(payload), ['Ben', 'Still there?']);
     await blank.evaluate(`caches.delete('parley-notifications')`);

@@ -22,14 +22,14 @@ export function encodePayload(message: PushMessage, isBrowser = false): string {
     ...(isQuiet ? { quiet: true } : {}),
   };
   if (!isBrowser) return JSON.stringify(payload);
-  const [markers, { encrypted }] = [message.listMarkers?.(), message];
+  const [markers, { encrypted, senderName }] = [message.listMarkers?.(), message];
   // The markers come first, because the device discards its own counts if they are missing.
   const choices = encrypted
     ? [{ encrypted }, { encrypted: { ...encrypted, commit: undefined } }, {}]
     : [{}];
   for (const choice of choices) {
-    const text = JSON.stringify({ markers, ...payload, ...choice });
+    const text = JSON.stringify({ markers, ...payload, senderName, ...choice });
     if (Buffer.byteLength(text) <= CONTENT_BYTES_MAX) return text;
   }
-  return JSON.stringify(payload);
+  return JSON.stringify({ ...payload, senderName });
 }

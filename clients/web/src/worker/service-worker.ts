@@ -30,6 +30,8 @@ interface PushPayload extends PushCounts {
   readonly quiet?: boolean;
   /** Set for an encrypted conversation if this device is allowed to show its name. */
   readonly sealed?: 1;
+  /** The sender of an encrypted DM, which this device may not have synced yet. */
+  readonly senderName?: string;
   readonly encrypted?: EncryptedPush['encrypted'];
 }
 interface WindowClient {
@@ -128,7 +130,8 @@ async function findText(payload: PushPayload): Promise<NotificationText> {
     withDeadline(findLocalName(conversationId)),
     withDeadline(decryptText(payload)),
   ]);
-  if (sealed === 1) return decrypted ?? { title: local?.name, body: getText('pushedMessage') };
+  const title = local?.name ?? (payload.senderName || undefined);
+  if (sealed === 1) return decrypted ?? { title, body: getText('pushedMessage') };
   // The server cannot know the text of an encrypted conversation, so any text that it sends is not a member's.
   return local?.isEncrypted ? {} : payload;
 }
