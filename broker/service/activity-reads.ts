@@ -139,7 +139,9 @@ class ActivityScan {
       canOpenThread && thread?.following === true && mention !== 'mention' ? 'reply' : mention;
     const markers = { timeline: this.#readThrough, thread: thread?.readThrough };
     const messageRead = isReadOnScreen(sequence, threadRoot > 0 && canOpenThread, markers);
-    return kind && { kind, sequence, threadRoot, messageRead };
+    return (
+      kind && { kind, sequence, threadRoot, broadcastRoot: threadBroadcast ? root : 0, messageRead }
+    );
   }
 
   /** Only the newest row for each user, message and emoji counts, so a removal hides the earlier reaction. */

@@ -692,6 +692,7 @@ CallState.endReason: \`ended\`, \`declined\` or \`busy\`. Empty while the call i
 CallState.endedBy: The participant who ended the call by leaving.
 CallState.durationMs: The time since the call was first answered.
 CallState.silent: True if the call rings nobody, because it is in a channel or in a group of more than nine members.
+CallState.mobileOnly: True if you started the call, and everyone that it rings uses only the mobile app, which cannot answer. It is false if any of them hides their last-seen time from you.
 CallAccess.turn: Set if the server has a TURN server and you are in the call with someone else.
 CallAccess.relayOnly: If true, send media only through the TURN server.
 TurnServer: An \`RTCIceServer\` whose credential is valid for 10 minutes.
@@ -788,6 +789,7 @@ ActivityItem.sequence: The message to show. For a reaction, this is your own mes
 ActivityItem.userId: The user who wrote or reacted.
 ActivityItem.threadRoot: Set if the message appears only in a thread.
 ActivityItem.messageRead: True if you have read the message in its conversation or thread. Never set for a reaction.
+ActivityItem.broadcastRoot: Set instead of \`threadRoot\` for a reply that was also sent to the conversation.
 SendNotificationRequest.userId: Required unless \`user\` is set.
 SendNotificationRequest.data: Passed to the app unchanged. At most 20 entries and 2 KiB in total.
 SendNotificationRequest.requestId: A UUID. Reusing the same UUID within a day does not send another notification.

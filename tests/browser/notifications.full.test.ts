@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
-import { call, logIn } from './api.ts';
+import { call, logIn, signUpClient } from './api.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { getComposer, openFromList, pageErrors, send } from './user-actions.ts';
 
@@ -86,5 +86,23 @@ describe('notification controls in browsers', () => {
     await item.click();
     await page.locator('.row', { hasText: 'Deploy the fix' }).waitFor();
     assert.deepEqual(pageErrors, []);
+  });
+
+  it('Activity has one row for a busy thread, which shows its new mention', async () => {
+    const { page, username } = await fixture.createUser('cy', 'Cy Lind');
+    const { userId } = await logIn(fixture.server.url, username);
+    const { client } = await signUpClient(fixture.server.url, 'dee', 'Dee Marsh');
+    const direct = client.direct(userId);
+    const { sequence: threadRoot } = await direct.send({ text: { body: 'Plans?' } }).accepted;
+    const entities = [{ type: 'mention', offset: 0, length: 3, userId }] as const;
+    direct.send({ threadRoot, text: { body: '@Cy decides', entities } });
+    direct.send({ threadRoot, text: { body: 'Sailing' }, threadBroadcast: true });
+    await direct.send({ threadRoot, text: { body: 'Or hiking' } }).accepted;
+    await client.stop();
+    await waitFor(async () => (await page.title()).startsWith('(4)'), 'all four messages');
+    await page.locator('[data-view=activity] .badge').getByText('1').click();
+    await page.locator('.activity li', { hasText: /3 new.*decides/ }).waitFor();
+    assert.equal(await page.locator('.activity li').count(), 1);
+    await checkAccessibility(page, 'activity thread');
   });
 });

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { followedThreads, openNotifications, type Client, type Notifications } from '@parley/sdk';
 import { describe, it } from 'mocha';
+import { unreadReplies } from '@parley/sdk/internal';
 import {
   countActivity,
   getTitleCount,
@@ -29,6 +30,7 @@ import {
 import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
 import { decide } from '../../services/push/decision.ts';
 import { getRelevance, isUnread } from '../../services/push/relevance.ts';
+import { checkAppList } from './app-list.ts';
 import { isInTimeline, OBSERVER } from './reference-model.ts';
 import { getProbeDm, getRawId, KEYWORDS, Scenario, USERS } from './scenario.ts';
 import { checkScreenCounts } from './screen-counts.ts';
@@ -202,6 +204,7 @@ async function connectDevice(scenario: Scenario): Promise<Device> {
       conversationId === encodeId('cnv', scenario.id) && alerts.push(sequence),
   });
   followedThreads(client).subscribe(() => undefined);
+  unreadReplies(client).subscribe(() => undefined);
   await scenario.settle(2 * CLIENT_DELAY_MS);
   return { client, notifications, alerts, liveHere: new Set() };
 }
@@ -236,8 +239,8 @@ function checkDevice(
   };
   assert.equal(
     countActivity(notifications.activity.get().items.filter(({ kind }) => kind !== 'reaction')),
-    items.length,
-    'the Activity tab',
+    new Set(items.map(({ root, sequence }) => (root > 0 ? -root : sequence))).size,
+    'the Activity tab, with one row for each thread',
   );
   const addressed = model.getLevel(OBSERVER) === 'none' ? 0 : totals.mentions;
   const dms = model.getUser(OBSERVER).accountLevel === 'none' ? 0 : probes;
@@ -309,6 +312,7 @@ async function runScenario(scenario: Scenario): Promise<void> {
         device.liveHere.add(message.sequence);
     checkDevice(scenario, device);
     checkScreenCounts(scenario, device.client, conversation.info.get().archived);
+    checkAppList(scenario, device.client);
     if (i % 8 === 7) await world.node.until(checkStore(scenario));
   }
 }

@@ -229,6 +229,16 @@ export class NotificationModel {
     return !isMuted && (this.isDm || !isWorkspace) ? unread : mentions;
   }
 
+  /** Returns the unread replies that the mobile app adds to the conversation's row. */
+  listRowReplies(user: number): ModelMessage[] {
+    const { historyFrom } = this.getUser(user);
+    return this.listIncoming(user).filter((message) => {
+      if (isInTimeline(message) || this.isRead(user, message, 'device')) return false;
+      const isMention = this.getReason(user, message, 'device') === 'mention';
+      return this.isFollowing(user, message.root) || (isMention && message.root < historyFrom);
+    });
+  }
+
   /** Returns the user's followed threads, as pairs of a root and its number of unread replies. */
   listThreads(user: number): [root: number, unread: number][] {
     const incoming = this.listIncoming(user);

@@ -9,6 +9,7 @@ import {
 import { createNativeStackNavigator } from '@react-navigation/native-stack';
 import { useEffect, useState } from 'react';
 import { useSession } from './account/session-context.ts';
+import { IncomingCall } from './calls/incoming-call.tsx';
 import { ChatScreen } from './chat/chat-screen.tsx';
 import { EmojiScreen } from './chat/emoji-screen.tsx';
 import { ForwardScreen } from './chat/forward-screen.tsx';
@@ -37,6 +38,7 @@ import { SharedMediaScreen } from './search/shared-media-screen.tsx';
 import { DeleteAccountScreen } from './settings/delete-account-screen.tsx';
 import { ProfileScreen } from './settings/profile-screen.tsx';
 import { SettingsScreen } from './settings/settings-screen.tsx';
+import { ThreadsScreen } from './threads/threads-screen.tsx';
 import { isMirrored } from './ui/direction.ts';
 import { ScreenBoundary } from './ui/error-boundary.tsx';
 import { useColors } from './ui/theme.ts';
@@ -84,6 +86,7 @@ export function Navigator() {
         <Stack.Screen name="list" component={ListScreen} />
         <Stack.Screen name="chat" component={ChatScreen} />
         <Stack.Screen name="thread" component={ThreadScreen} />
+        <Stack.Screen name="threads" component={ThreadsScreen} />
         <Stack.Screen name="search" component={SearchScreen} />
         <Stack.Screen name="sharedMedia" component={SharedMediaScreen} />
         <Stack.Screen name="forward" component={ForwardScreen} />
@@ -106,6 +109,7 @@ export function Navigator() {
         <Stack.Screen name="safetyNumber" component={SafetyNumberScreen} />
         <Stack.Screen name="readers" component={ReadersScreen} />
       </Stack.Navigator>
+      <IncomingCall />
     </NavigationContainer>
   );
 }

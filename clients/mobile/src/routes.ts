@@ -10,6 +10,7 @@ export type Routes = {
   list: undefined;
   chat: MessageTarget | { peer: string };
   thread: { conversationId: string; root: number; sequence?: number };
+  threads: undefined;
   search: { conversationId: string };
   sharedMedia: { conversationId: string };
   /** The message's chat or thread must stay open below these two screens. */

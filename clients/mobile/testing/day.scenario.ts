@@ -5,6 +5,7 @@ import { chapter } from './day.ts';
 const CHAPTERS = [
   'joining',
   'talking',
+  'threads',
   'media',
   'people',
   'sharing',

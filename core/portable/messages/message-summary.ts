@@ -26,6 +26,8 @@ export interface SummarySource extends CallSource {
   readonly file?: SummaryFile;
   readonly poll?: { readonly question: string } | undefined;
   readonly fallback?: string;
+  /** True if the reader sent the message. The reader's own call is unanswered rather than missed. */
+  readonly mine?: boolean;
 }
 
 export interface SummaryLabels {
@@ -41,6 +43,7 @@ export interface SummaryLabels {
   readonly call?: {
     readonly started: (video: boolean) => string;
     readonly missed: (video: boolean) => string;
+    readonly unanswered?: (video: boolean) => string;
     readonly ended: string;
     readonly declined: string;
     readonly failed: string;
@@ -113,10 +116,11 @@ export function toSummaryParts(
   return mergeParts([{ text: parts.length > 0 ? `${files} · ` : files }, ...parts]);
 }
 
-function describeCall(source: CallSource, { call }: SummaryLabels): string | undefined {
+function describeCall(source: SummarySource, { call }: SummaryLabels): string | undefined {
   const message = parseCallMessage(source);
   if (!message || !call) return undefined;
   const { event, video, seconds } = message;
+  if (event === 'missed' && source.mine && call.unanswered) return call.unanswered(video);
   if (event === 'started' || event === 'missed') return call[event](video);
   return event === 'ended' && seconds > 0
     ? `${call.ended} (${formatCallDuration(seconds)})`

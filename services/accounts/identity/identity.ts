@@ -75,6 +75,7 @@ import type {
 import { removeKeyHolders } from './key-rotation.ts';
 import { KnownUsers } from './known-users.ts';
 import { LoginThrottle, type ThrottleLimits } from './login-throttle.ts';
+import { isMobileOnly } from './mobile-only.ts';
 import type { KeyWrap, PasswordHasher } from './ports.ts';
 import { parseUserId } from './new-ids.ts';
 import { Profiles } from './profiles.ts';
@@ -586,6 +587,19 @@ export class Identity {
    */
   getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     return this.#contacts.getRelations(viewer, userIds);
+  }
+
+  /** Whether the user can be reached only in the mobile app. False if they hide their presence from the viewer. */
+  async isMobileOnly(viewer: UserId, userId: UserId): Promise<boolean> {
+    const { stores, clock } = this.#options;
+    const [sessions, devices] = await Promise.all([
+      stores.sessions.listSessions(userId, clock.nowMs()),
+      stores.devices.listDevices(userId),
+    ]);
+    return (
+      isMobileOnly(sessions, devices, clock.nowMs()) &&
+      this.#profiles.sharesPresence(userId, viewer)
+    );
   }
 
   /** Returns the changes since the given time. Each change is timestamped by the node that made it. */

@@ -151,6 +151,12 @@ export class Profiles {
     return getVisibleStatus(dropExpiredStatus(row, this.#clock.nowMs()), caller.userId, relation);
   }
 
+  async sharesPresence(userId: UserId, viewer: UserId): Promise<boolean> {
+    const [row] = await this.#store.findAccounts([userId]);
+    const [relation] = await this.#getRelations(viewer, [userId]);
+    return row !== undefined && row.status !== 'invisible' && canSeeLastSeen(row, relation);
+  }
+
   async setStatus(
     caller: Caller,
     request: { readonly status?: string; readonly statusText?: string },

@@ -24,7 +24,8 @@ import {
 import type { PolicyContext } from '../../../api/roles/confinement.ts';
 
 export interface PermissionDependencies extends RoutineDependencies, PolicyContext {
-  readonly identity: RoutineDependencies['identity'] & Pick<IdentityService, 'getRelations'>;
+  readonly identity: RoutineDependencies['identity'] &
+    Pick<IdentityService, 'getRelations' | 'isMobileOnly'>;
   readonly clock: Clock;
 }
 
@@ -121,6 +122,15 @@ export class CallPermissions {
     const { me, kind } = await this.#query('Conversations.Get', {}, member);
     const nowMs = this.#deps.clock.nowMs();
     return me !== undefined && resolveNotifyLevel({ ...me, kind }, 'all', nowMs) !== 'all';
+  }
+
+  async areMobileOnly(userIds: readonly string[]): Promise<boolean> {
+    const viewer = this.#caller.userId;
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the IDs come from the token and the log
+    for (const userId of userIds)
+      if (!(await this.#deps.identity.isMobileOnly(viewer as UserId, userId as UserId)))
+        return false;
+    return userIds.length > 0;
   }
 
   /** Returns the users who must leave a call. After a block, that is the one who joined later. */

@@ -142,9 +142,11 @@ export class CallService implements WorkspaceService {
     this.#starts.take(starter.userId);
     const invited = await permissions.listInvitees(conversation);
     const callees = invited.filter((id) => id !== starter.userId);
-    const [muted, busy] = await Promise.all([
+    const [muted, busy, isMobileOnly] = await Promise.all([
       Promise.all(callees.map((id) => permissions.hasMuted(id))),
       Promise.all(callees.map((id) => this.#isBusy(id, conversationId))),
+      // Muted and busy callees count too, so that the result reveals neither state.
+      permissions.areMobileOnly(callees),
     ]);
     const call: Call = {
       // Reusing this ID makes a retried request find its own call.
@@ -153,6 +155,7 @@ export class CallService implements WorkspaceService {
       callerUserId: starter.userId,
       isDirect: conversation.kind === 'direct',
       ...(!shouldRing(conversation) && { isSilent: true, memberCount: conversation.memberCount }),
+      ...(isMobileOnly && { isMobileOnly }),
       video,
       startMs: starter.heartbeatMs,
       startSequence,

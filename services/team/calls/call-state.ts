@@ -20,6 +20,8 @@ export interface Call {
   readonly isSilent?: boolean;
   /** In a silent call, the conversation's size at the last heartbeat. New members need a hint. */
   readonly memberCount?: number;
+  /** True if every callee uses only the mobile app, and lets the caller see that. */
+  readonly isMobileOnly?: boolean;
   readonly video: boolean;
   readonly startMs: number;
   readonly startSequence: number;
@@ -133,6 +135,7 @@ export function toCallState(call: Call, viewerId: string, nowMs: number): Plain<
     callerUserId,
     video,
     silent: call.isSilent === true,
+    mobileOnly: call.isMobileOnly === true && viewerId === callerUserId,
     endReason,
     endedBy,
     participants: call.participants.map(({ participantId, userId }) => ({ participantId, userId })),

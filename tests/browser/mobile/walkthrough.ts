@@ -196,7 +196,9 @@ export function testWebBuild(): void {
     await app.tap('Stop recording');
     await app.findButton(/^Remove /).waitFor();
     await app.check('recorded');
-    await app.tap(/^Remove /, 'Back');
+    await app.tap(/^Remove /, 'Back', /^Threads/);
+    await app.check('threads', 'How many cabins');
+    await app.tap('Back');
   });
 
   step('shows formatting, files, videos, a poll and search results', async () => {

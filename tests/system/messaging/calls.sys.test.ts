@@ -109,6 +109,37 @@ describe('calls', () => {
   before(() => Promise.all([server.start(), push.start()]));
   after(() => Promise.all([server.remove(), push.stop()]));
 
+  it('reports a callee who has only the app, to a caller who may see their presence', async () => {
+    const [ana, cy] = await createUsers();
+    const bo = new CallUser(server.url, `u${randomUUID().slice(0, 8)}`);
+    const signIn = async (path: string, platform: string): Promise<Json> => {
+      const body = { username: bo.name, password: 'a long password', device: { platform } };
+      return (await bo.request('POST', `/v1/auth/${path}`, body))['tokens'] as Json;
+    };
+    const { accessToken, userId } = await signIn('signup', 'android');
+    Object.assign(bo, { token: accessToken, userId });
+    const isReported = async (to = `direct:${bo.userId}`): Promise<boolean> => {
+      const call = getCall(await ana.ring(to));
+      assert.doesNotMatch(JSON.stringify(await bo.request('GET', '/v1/calls')), /mobileOnly/);
+      await ana.act('leave', call);
+      return call.mobileOnly === true;
+    };
+    assert.equal(await isReported(), true);
+    assert.equal(await isReported(await ana.createGroup([bo])), true);
+    assert.equal(await isReported(await ana.createGroup([bo, cy])), false);
+    await bo.request('PATCH', '/v1/users/me', { privacy: { lastSeen: 'contacts' } });
+    assert.equal(await isReported(), false);
+    await bo.request('PUT', `/v1/contacts/${ana.userId}`, { state: 'friend' });
+    assert.equal(await isReported(), true);
+    const { deviceId } = await signIn('login', 'web');
+    assert.equal(await isReported(), false);
+    await bo.request('DELETE', `/v1/devices/${String(deviceId)}`);
+    const group = await ana.createGroup([bo]);
+    assert.equal(await isReported(group), true);
+    await bo.block(ana);
+    assert.equal(await isReported(group), false);
+  });
+
   it('rings all devices, also by push, and lets only one answer', async () => {
     const [ana, bo] = await createUsers();
     const phone = new CallUser(server.url, bo.name);

@@ -18,7 +18,7 @@ import { Button, Label } from '../ui/controls.tsx';
 import { describeReason } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { formatTime } from '../ui/time.ts';
-import { findMissingFeature, getBubbleText, isPreview, summarize } from './content.ts';
+import { findMissingFeature, getBubbleText, isPreview, useQuoteSummary } from './content.ts';
 import { FormattedText } from './formatted-text.tsx';
 import { LinkPreview } from './link-preview.tsx';
 import { MessageButtons } from './message-buttons.tsx';
@@ -49,7 +49,7 @@ export function Bubble({
   const sender = useName(row.sender);
   const { mine, quote, content = {} } = row;
   const missing = findMissingFeature(content);
-  const text = getBubbleText(content);
+  const text = getBubbleText(row);
   const pending = row.pending ?? row.change;
   const { poll, card } = content;
   const shared = { conversation, row, onLongPress: onActions };
@@ -168,7 +168,7 @@ function Note({ text }: { text: string }) {
 function QuoteButton({ quote, onPress }: { quote: Quote; onPress: () => void }) {
   return (
     <Pressable role="button" onPress={onPress}>
-      <QuoteView title={useName(quote.sender)} text={summarize(quote)} />
+      <QuoteView title={useName(quote.sender)} text={useQuoteSummary(quote) || strings.message} />
     </Pressable>
   );
 }

@@ -8,6 +8,7 @@ import { ChatGate } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useTitle } from '../account/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
+import { RepliesBar } from '../threads/replies-bar.tsx';
 import { IconButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Header, Screen } from '../ui/screen.tsx';
@@ -54,6 +55,7 @@ export function ChatScreen({ navigation, route: { params } }: ScreenProps<'chat'
         />
       </Header>
       <ChatGate conversation={conversation}>
+        <RepliesBar conversationId={id} />
         <ChatBody
           key={id}
           conversation={conversation}

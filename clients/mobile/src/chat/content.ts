@@ -1,10 +1,12 @@
 /** Decides which parts of a message the app can show, and describes the others. */
 import {
   type MessageRow,
+  type Quote,
   summarizeMessage,
   type SummarySource,
   type TextMessage,
 } from '@parley/sdk';
+import { useMe } from '@parley/sdk/react';
 import { strings } from '../i18n/strings.ts';
 
 /** The first six bytes of "started" in base64. The other call messages offer nothing to join. */
@@ -23,8 +25,11 @@ export function isPreview(row: MessageRow): boolean {
   return 'isPreview' in row;
 }
 
-export function getBubbleText(content: TextMessage): NonNullable<TextMessage['text']> {
-  if (content.custom?.schema === 'parley.call/1') return { body: summarize(content) };
+export function getBubbleText({
+  content = {},
+  mine,
+}: MessageRow): NonNullable<TextMessage['text']> {
+  if (content.custom?.schema === 'parley.call/1') return { body: summarize({ ...content, mine }) };
   return content.text?.body ? content.text : { body: content.fallback ?? '' };
 }
 
@@ -34,6 +39,12 @@ export function summarize(source: SummarySource & { readonly deleted?: boolean }
     : summarizeMessage(source, strings) || strings.message;
 }
 
-export function summarizeRow({ deleted, content }: MessageRow): string {
-  return summarize({ ...content, deleted });
+/** Returns an empty string while the quote is loading, or cannot be decrypted. */
+export function useQuoteSummary(quote: Quote | undefined): string {
+  const mine = useMe().userId === quote?.sender;
+  return quote?.deleted || quote?.text !== undefined ? summarize({ ...quote, mine }) : '';
+}
+
+export function summarizeRow({ deleted, content, mine }: MessageRow): string {
+  return summarize({ ...content, deleted, mine });
 }

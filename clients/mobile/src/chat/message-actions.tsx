@@ -38,7 +38,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   const [isDeleting, setDeleting] = useState(false);
   const { id: conversationId, draft } = conversation;
   const { key, sequence, pending } = row;
-  const { body } = getBubbleText(row.content ?? {});
+  const { body } = getBubbleText(row);
   const root = row.threadRoot ?? sequence ?? 0;
   const scopes = getDeleteScopes(row, { conversation, offers });
   const canAnswer = info.canSend && sequence !== undefined;

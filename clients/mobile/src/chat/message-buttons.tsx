@@ -53,7 +53,11 @@ export function MessageButtons({
         />
       )}
       {hasThread && conversation.threadRoot === undefined && (
-        <Chip icon="chat" label={threadRoot ? strings.viewThread : replies} onPress={openThread} />
+        <Chip
+          icon="thread"
+          label={threadRoot ? strings.viewThread : replies}
+          onPress={openThread}
+        />
       )}
       <ErrorText text={error} />
     </>

@@ -29,6 +29,7 @@ export type Messages = {
   views: {
     chats: string;
     unread: string;
+    threads: string;
   };
   leaveOut: (name: string) => string;
   unblock: string;
@@ -206,6 +207,11 @@ export type Messages = {
   call: {
     started: (video: boolean) => string;
     missed: (video: boolean) => string;
+    unanswered: (video: boolean) => string;
+    incomingFrom: (name: string, video: boolean) => string;
+    incoming: string;
+    decline: string;
+    ignore: string;
     declined: string;
     failed: string;
     ended: string;
@@ -256,6 +262,9 @@ export type Messages = {
   importNotice: string;
   importUnlinked: string;
   setPassword: string;
+  noThreads: string;
+  noThreadsHint: string;
+  moreThreads: string;
   signIn: string;
   createAccount: string;
   createAnAccount: string;
@@ -540,6 +549,8 @@ export type Messages = {
   replying: string;
   anEarlierMessage: string;
   calls: string;
+  answerInBrowser: (isEncrypted: boolean) => string;
+  unreadReplies: (count: number) => string;
   reminderActions: string;
   messagesOfThisType: string;
   goToLatestMessage: string;

@@ -1,4 +1,5 @@
 /** The menu that a long press on a conversation opens. */
+import { markRepliesRead, useUnreadReplies } from '@parley/sdk/internal';
 import { useClient, useInfo } from '@parley/sdk/react';
 import { useState } from 'react';
 import { strings } from '../i18n/strings.ts';
@@ -9,7 +10,9 @@ import { Row } from '../ui/rows.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 
 export function ChatMenu({ id, onClose }: { id: string; onClose: () => void }) {
-  const conversation = useClient().conversation(id);
+  const client = useClient();
+  const conversation = client.conversation(id);
+  const replies = useUnreadReplies(id);
   const info = useInfo(conversation);
   const name = useTitle(info);
   const { pinned, archived } = info;
@@ -30,8 +33,11 @@ export function ChatMenu({ id, onClose }: { id: string; onClose: () => void }) {
         <MuteDurations conversation={conversation} onDone={onClose} />
       ) : (
         <>
-          {info.unread > 0 || info.markedUnread
-            ? renderRow('checks', strings.markRead, () => conversation.markRead(info.head))
+          {info.unread > 0 || info.markedUnread || replies
+            ? renderRow('checks', strings.markRead, () => {
+                conversation.markRead(info.head);
+                markRepliesRead(client, id);
+              })
             : renderRow('chat', strings.markUnread, () => conversation.markUnread())}
           {renderRow('pin', pinned ? strings.unpin : strings.pin, () =>
             conversation.arrange({ pinned: !pinned }),

@@ -1,10 +1,11 @@
 /** One conversation in the list. */
-import type { ConversationRow } from '@parley/sdk';
-import { useClient, useInfo } from '@parley/sdk/react';
+import type { ConversationRow, Quote } from '@parley/sdk';
+import { useUnreadReplies } from '@parley/sdk/internal';
+import { useClient, useInfo, useStore } from '@parley/sdk/react';
 import { memo } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';
-import { summarize } from '../chat/content.ts';
+import { summarize, useQuoteSummary } from '../chat/content.ts';
 import { OnlineDot } from '../chat/presence.tsx';
 import { Receipt } from '../chat/receipt.tsx';
 import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
@@ -12,6 +13,7 @@ import { markDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { useTitle } from '../account/use-title.ts';
 import { useRoutes } from '../routes.ts';
+import { Badge, formatCount } from '../ui/badge.tsx';
 import { Label } from '../ui/controls.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { type Color, useColors } from '../ui/theme.ts';
@@ -25,10 +27,17 @@ interface ListRowProps {
 export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
   const colors = useColors();
   const navigation = useRoutes();
-  const { id, peer, unread, timeMs, muted } = row;
-  const info = useInfo(useClient().conversation(id));
+  const { id, peer, unread, muted } = row;
+  const conversation = useClient().conversation(id);
+  const info = useInfo(conversation);
+  const replies = useUnreadReplies(id);
+  const timeMs = Math.max(row.timeMs, replies?.timeMs ?? 0);
+  const reply = useStore(
+    replies && timeMs > row.timeMs ? conversation.quote(replies.sequence) : undefined,
+  );
+  const badgeColor = muted ? 'muted' : 'accent';
   const title = useTitle(info);
-  const [preview, previewColor] = usePreview(row);
+  const [preview, previewColor] = usePreview(row, reply);
   return (
     <Pressable
       role="button"
@@ -52,7 +61,7 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
           {timeMs > 0 && (
             <Label
               size="small"
-              color={unread > 0 && !muted ? 'accent' : 'muted'}
+              color={unread > 0 || replies ? badgeColor : 'muted'}
               style={{ marginStart: 'auto', flexShrink: 0 }}
             >
               {isSameDay(timeMs, Date.now()) ? formatTime(timeMs) : formatDay(timeMs)}
@@ -63,14 +72,17 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
           <Label color={previewColor} numberOfLines={1} style={{ flex: 1, fontSize: 15 }}>
             {preview}
           </Label>
-          <Receipt state={row.last?.state} />
+          {reply === undefined && <Receipt state={row.last?.state} />}
           {row.pinned && <Mark icon="pin" label={strings.pinned} />}
-          {row.mentions > 0 && <Badge text="@" label={strings.calledYou} color="accent" />}
-          {(unread > 0 || row.markedUnread) && (
+          {row.mentions + (replies?.mentions ?? 0) > 0 && (
+            <Badge text="@" label={strings.calledYou} />
+          )}
+          {(unread > 0 || replies || row.markedUnread) && (
             <Badge
-              text={unread > 99 ? '99+' : String(unread || '')}
-              label={unread > 0 ? strings.unreadCount(unread) : strings.views.unread}
-              color={muted ? 'muted' : 'accent'}
+              icon={replies && 'thread'}
+              text={formatCount(unread + (replies?.count ?? 0))}
+              label={describeUnread(unread, replies?.count ?? 0)}
+              color={badgeColor}
             />
           )}
         </View>
@@ -78,6 +90,14 @@ export const ListRow = memo(function ListRow({ row, onMenu }: ListRowProps) {
     </Pressable>
   );
 });
+
+function describeUnread(messages: number, replies: number): string {
+  const parts = [
+    messages > 0 && strings.unreadCount(messages),
+    replies > 0 && strings.unreadReplies(replies),
+  ];
+  return parts.filter(Boolean).join(' · ') || strings.views.unread;
+}
 
 function Mark({ icon, label }: { icon: IconName; label: string }) {
   return (
@@ -87,25 +107,18 @@ function Mark({ icon, label }: { icon: IconName; label: string }) {
   );
 }
 
-function Badge({ text, label, color }: { text: string; label: string; color: Color }) {
-  return (
-    <View
-      role="img"
-      aria-label={label}
-      style={[styles.badge, { backgroundColor: useColors()[color] }]}
-    >
-      <Label size="small" color="onAccent" style={{ fontWeight: '600' }}>
-        {text}
-      </Label>
-    </View>
-  );
-}
-
-function usePreview({ kind, last, draft, typing }: ConversationRow): [string, Color] {
-  const name = useName(typing[0] ?? last?.sender);
+/** `reply` is an unread thread reply that is newer than the last message. */
+function usePreview(
+  { kind, last, draft, typing }: ConversationRow,
+  reply: Quote | undefined,
+): [string, Color] {
+  const name = useName(typing[0] ?? (reply ?? last)?.sender);
+  const replyText = markDirection(useQuoteSummary(reply));
   const isGroup = kind === 'group';
   if (typing.length > 0) return [isGroup ? strings.isTyping(name) : strings.typing, 'accent'];
   if (draft) return [strings.draft(draft), 'danger'];
+  if (reply && replyText === '') return [strings.thread, 'muted'];
+  if (reply) return [isGroup ? prefixSender(name, replyText) : replyText, 'muted'];
   if (last === undefined) return [strings.noMessages, 'muted'];
   const text = markDirection(summarize(last));
   return [isGroup ? prefixSender(last.mine ? strings.youName : name, text) : text, 'muted'];
@@ -120,12 +133,4 @@ const styles = StyleSheet.create({
     paddingVertical: 10,
   },
   line: { flexDirection: 'row', alignItems: 'center', gap: 6 },
-  badge: {
-    minWidth: 22,
-    minHeight: 22,
-    paddingHorizontal: 6,
-    borderRadius: 11,
-    alignItems: 'center',
-    justifyContent: 'center',
-  },
 });

@@ -1,6 +1,7 @@
 /** The conversation list, and the search for chats and messages. */
 import type { ConversationRow, Filter, FoundMessage } from '@parley/sdk';
-import { useConnection, useConversations, useMe } from '@parley/sdk/react';
+import { useChatList } from '@parley/sdk/internal';
+import { useConnection, useMe } from '@parley/sdk/react';
 import { useState } from 'react';
 import { FlatList } from 'react-native';
 import { AccountNotice } from '../encryption/notices.tsx';
@@ -9,6 +10,7 @@ import { SearchField } from '../ui/search-field.tsx';
 import type { ScreenProps } from '../routes.ts';
 import { FoundRow } from '../search/found-row.tsx';
 import { SearchStatus, useMessageSearch } from '../search/message-search.tsx';
+import { ThreadsButton } from '../threads/threads-button.tsx';
 import { Chips } from '../ui/chips.tsx';
 import { IconButton } from '../ui/controls.tsx';
 import { SectionTitle } from '../ui/rows.tsx';
@@ -30,7 +32,7 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
   const [text, setText] = useState('');
   const [selected, setSelected] = useState<ConversationRow>();
   const isSearching = text.trim() !== '';
-  const [{ rows, total, freshness }] = useConversations(
+  const { rows, total, freshness } = useChatList(
     { filter: isSearching ? 'all' : filter, text },
     ROWS_MAX,
   );
@@ -54,6 +56,7 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
   return (
     <Screen>
       <Header title={strings.views.chats}>
+        <ThreadsButton />
         <IconButton
           icon="settings"
           label={strings.settings}

@@ -52,6 +52,7 @@ const PATHS = {
   shield: 'M12 3l8 3v6c0 4.5-3.5 8-8 9c-4.5-1-8-4.5-8-9V6zM8.5 12l2.5 2.5l4.5-5',
   sideways: 'M3 12h18M7 8l-4 4l4 4M17 8l4 4l-4 4',
   stop: 'M7 7h10v10H7z',
+  thread: 'M3 4h14v10H9l-3 3v-3H3zM20.5 9v9H18v3l-3-3h-4',
   timer: 'M12 6a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15M12 10v3.5l2 2M9.5 2.5h5',
   trash: 'M4 7h16M9 7V4h6v3M6 7l1 14h10l1-14M10 11v6M14 11v6',
   video: 'M3 6h13v12H3zM16 10.5L21 7v10l-5-3.5',

@@ -3,7 +3,10 @@ import { Platform } from 'react-native';
 import { deviceState, getDevice, listen } from '../device.ts';
 import { getPermission, requestPermission } from '../permissions.ts';
 
-const notifications = deviceState('notifications', () => ({ lastResponse: null as object | null }));
+export const notifications = deviceState('notifications', () => ({
+  lastResponse: null as object | null,
+  badge: 0,
+}));
 
 /** Also works while the app is closed. */
 export function tapNotification(data: object): void {
@@ -26,6 +29,7 @@ export const addNotificationResponseReceivedListener = (listener: () => void) =>
   listen('notificationResponse', listener);
 export const getLastNotificationResponse = () => notifications().lastResponse;
 export const clearLastNotificationResponse = () => void (notifications().lastResponse = null);
+export const setBadgeCountAsync = async (count: number) => void (notifications().badge = count);
 export const getPresentedNotificationsAsync = async () => [];
 export {
   ignore as cancelScheduledNotificationAsync,
@@ -33,7 +37,6 @@ export {
   ignore as dismissNotificationAsync,
   ignore as registerTaskAsync,
   ignore as scheduleNotificationAsync,
-  ignore as setBadgeCountAsync,
   ignore as setNotificationChannelAsync,
   ignore as unregisterForNotificationsAsync,
 };

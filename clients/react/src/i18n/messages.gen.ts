@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 651;
+export const MESSAGE_COUNT = 652;
 
 export type Messages = {
   commonPassword: string;
@@ -8,8 +8,8 @@ export type Messages = {
   views: {
     chats: string;
     unread: string;
-    channels: string;
     threads: string;
+    channels: string;
     activity: string;
     later: string;
     archive: string;
@@ -188,25 +188,26 @@ export type Messages = {
   call: {
     started: (video: boolean) => string;
     missed: (video: boolean) => string;
+    unanswered: (video: boolean) => string;
+    incomingFrom: (name: string, video: boolean) => string;
+    incoming: string;
+    decline: string;
+    ignore: string;
     declined: string;
     failed: string;
     ended: string;
-    incomingFrom: (name: string, video: boolean) => string;
-    unanswered: (video: boolean) => string;
     declinedByPeer: string;
     declinedByYou: string;
     inCall: (first: string, second: string, count: number) => string;
     joinedElsewhere: string;
     join: string;
     title: string;
-    incoming: string;
     answer: string;
     audioOnly: string;
-    decline: string;
-    ignore: string;
     focusHint: string;
     hangUp: string;
     ringing: string;
+    mobileOnly: (isDirect: boolean) => string;
     waiting: string;
     connecting: string;
     reconnecting: string;

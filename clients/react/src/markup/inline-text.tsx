@@ -1,5 +1,6 @@
 /** Renders a message on one line, for the conversation list, reply quotes and the pinned messages bar. */
 import { type Quote, type SummarySource, toSummaryParts } from '@parley/sdk';
+import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../names/use-title.ts';
 import { divideClusters } from '@parley/sdk/markup';
@@ -21,8 +22,10 @@ export function MessageSummary({ source }: { readonly source: SummarySource }): 
 
 /** Reserves space for the line while the quote is loading. */
 export function QuoteText({ quote }: { quote: Quote }): ReactNode {
+  const { userId } = useMe();
+  const source = useMemo(() => ({ ...quote, mine: quote.sender === userId }), [quote, userId]);
   if (quote.deleted === true) return strings.messageDeleted;
-  return quote.text === undefined ? '\u00a0' : <MessageSummary source={quote} />;
+  return quote.text === undefined ? '\u00a0' : <MessageSummary source={source} />;
 }
 
 /** Shows the mentioned user's current name, regardless of their name when the message was written. */

@@ -23,7 +23,9 @@ export function getSummaryText(source: SummarySource, client: Client): string {
 }
 
 export function getRowSummary(row: MessageRow, client: Client): string {
-  return (!row.deleted && getSummaryText(row.content ?? {}, client)) || getRowText(row);
+  return (
+    (!row.deleted && getSummaryText({ ...row.content, mine: row.mine }, client)) || getRowText(row)
+  );
 }
 
 /** Returns the text for screen readers, with mentions resolved to user names. */

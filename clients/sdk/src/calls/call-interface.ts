@@ -49,6 +49,8 @@ export interface CallSnapshot extends MediaState {
   readonly peers: readonly CallPeer[];
   /** True while this client's call rings for others and nobody has answered. */
   readonly isRinging: boolean;
+  /** True if everyone that this client's call rings uses only the mobile app, which cannot answer. */
+  readonly isMobileOnly: boolean;
   /** True if signaling has been end-to-end encrypted since this client joined. */
   readonly isEncrypted: boolean;
   /** True if a video call fell back to audio, until the next attempt to send video. */
@@ -95,6 +97,8 @@ export interface CallState {
   readonly video?: boolean;
   /** True if the call rings nobody, as in a channel. */
   readonly silent?: boolean;
+  /** Set only for the caller. See `CallSnapshot.isMobileOnly`. */
+  readonly mobileOnly?: boolean;
   readonly participants?: readonly Participant[];
   readonly ring?: 'ringing' | 'missed' | '';
   readonly endReason?: 'ended' | 'declined' | 'busy' | '';

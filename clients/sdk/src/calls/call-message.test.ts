@@ -44,6 +44,21 @@ describe('call messages', () => {
     assert.deepEqual(summaries, ['S false', 'M true', 'E (1:05)', 'D', 'F']);
   });
 
+  it('are unanswered rather than missed for the caller', () => {
+    const message = createCallMessage({ event: 'missed', video: false, seconds: 0 });
+    const call = {
+      started: () => '',
+      missed: () => 'M',
+      unanswered: () => 'U',
+      ended: '',
+      declined: '',
+      failed: '',
+    };
+    const summarize = (mine: boolean): string =>
+      summarizeMessage({ ...message, mine }, { ...ENGLISH_LABELS, call });
+    assert.deepEqual([true, false].map(summarize), ['U', 'M']);
+  });
+
   it('ignore malformed data', () => {
     fc.assert(
       fc.property(fc.oneof(fc.string(), fc.base64String()), (data) => {

@@ -1332,6 +1332,7 @@ export type CallState = {
   readonly endedBy?: string;
   readonly durationMs?: number;
   readonly silent?: boolean;
+  readonly mobileOnly?: boolean;
 };
 
 export type SignalCallResponse = object;
@@ -2017,6 +2018,7 @@ export type ActivityItem = {
   readonly emoji?: string;
   readonly threadRoot?: number;
   readonly messageRead?: boolean;
+  readonly broadcastRoot?: number;
 };
 
 export type TextMessage = {

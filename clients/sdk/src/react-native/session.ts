@@ -8,6 +8,7 @@ import type { E2eePort, EndToEnd } from '../e2ee/e2ee-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import { type PutPart, putPart } from '../media/put-part.ts';
+import { countBadge, unreadReplies } from '../workspace/unread-replies.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { Cell, type Store } from '../store.ts';
 import { BackgroundSending } from './background-sending.ts';
@@ -170,7 +171,7 @@ export class DeviceSession implements NativeSession {
     let wasLive = false;
     const update = (): void => {
       const isLive = client.connection.get().phase === 'live';
-      if (isLive) push.setBadge(client.unread.get().messages).catch(() => undefined);
+      if (isLive) push.setBadge(countBadge(client)).catch(() => undefined);
       if (isLive && !wasLive)
         push.register().then(
           (status) => pushState.set({ status }),
@@ -181,6 +182,7 @@ export class DeviceSession implements NativeSession {
     this.#subscriptions = [
       client.connection.subscribe(update),
       client.unread.subscribe(update),
+      unreadReplies(client).subscribe(update),
       client.on('deleted', ({ conversationId }) => {
         push.dismiss(conversationId).catch(() => undefined);
       }),

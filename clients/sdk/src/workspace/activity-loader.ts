@@ -25,6 +25,8 @@ export interface ActivityItem {
   readonly emoji?: string;
   /** Set if the message appears only in a thread. */
   readonly threadRoot?: Sequence;
+  /** Set instead of `threadRoot` for a reply that was also sent to the conversation. */
+  readonly broadcastRoot?: Sequence;
   readonly messageRead?: boolean;
 }
 
@@ -219,7 +221,8 @@ export class ActivityLoader {
     if (userId === me || silent === true || timeMs < host.nowMs() - AGE_MS_MAX) return undefined;
     const threadRoot = threadBroadcast === true ? 0 : root;
     const kind = findMention(text, me, this.#options.getKeywords(), threadRoot > 0);
-    return kind && { kind, conversationId, sequence, userId, timeMs, threadRoot };
+    const broadcast = root !== threadRoot && { broadcastRoot: root };
+    return kind && { kind, conversationId, sequence, userId, timeMs, threadRoot, ...broadcast };
   }
 
   #getActivity(id: ConversationId): ConversationActivity {

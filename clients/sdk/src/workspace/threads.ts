@@ -73,6 +73,17 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
   });
 }
 
+/** Marks the replies in a followed thread's summary as read, without loading them. */
+export function markThreadRead(
+  conversation: Conversation,
+  root: Sequence,
+  summary: ThreadSummary,
+): void {
+  const state = new ThreadState(conversation as LiveConversation, root);
+  state.setSummary(summary);
+  state.markRead(summary.lastSequence ?? 0);
+}
+
 function filterPreviews({ previews }: Conversation, root: Sequence): Thread['previews'] {
   const derived = new Derived(() => previews.get().filter(({ threadRoot }) => threadRoot === root));
   return {

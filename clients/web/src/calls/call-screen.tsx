@@ -1,6 +1,6 @@
 /** The current call: full screen, minimized to a bar above the chat, or the reason why it ended. */
 import { type Call, type CallEnd, formatCallDuration } from '@parley/sdk/calls';
-import { useClient, useStore } from '@parley/sdk/react';
+import { useClient, useInfo, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTitle } from '@parley/react/internal/names/use-title.ts';
@@ -105,10 +105,11 @@ function Stage({ call, status }: { call: Call; status: string }): ReactNode {
 
 /** Also plays the ringback tone. */
 function useStatus(call: Call): string {
-  const { phase, peers, isRinging } = useStore(call);
+  const { phase, peers, isRinging, isMobileOnly } = useStore(call);
+  const isDirect = useInfo(useClient().conversation(call.conversationId)).kind === 'direct';
   const hasConnected = peers.some(({ connection }) => connection !== 'connecting');
   const [seconds, setSeconds] = useState(0);
-  useRingtone('outgoing', isRinging);
+  useRingtone('outgoing', isRinging && !isMobileOnly);
   useEffect(() => {
     if (!hasConnected) return undefined;
     const startMs = performance.now();
@@ -121,6 +122,7 @@ function useStatus(call: Call): string {
       setSeconds(0);
     };
   }, [hasConnected]);
+  if (isRinging && isMobileOnly) return strings.call.mobileOnly(isDirect);
   if (phase === 'waiting') return isRinging ? strings.call.ringing : strings.call.waiting;
   return hasConnected ? formatCallDuration(seconds) : strings.call.connecting;
 }

@@ -7,6 +7,9 @@ export type Messages = {
   importNotice: string;
   importUnlinked: string;
   setPassword: string;
+  noThreads: string;
+  noThreadsHint: string;
+  moreThreads: string;
   signIn: string;
   createAccount: string;
   createAnAccount: string;
@@ -815,10 +818,7 @@ export type Messages = {
     failed: string;
     skipped: string;
   };
-  noThreads: string;
-  noThreadsHint: string;
   threadsOffline: string;
-  moreThreads: string;
   machineTranslated: (language: string) => string;
   pushedMessage: string;
   pushedCall: string;

@@ -57,7 +57,7 @@ export function ActivityView(): ReactNode {
           <li key={group.at(-1)?.key}>
             <ActivityRow
               group={group}
-              isNew={group.some((item) => item.isUnread || fresh.has(item.key))}
+              newItems={group.filter((item) => item.isUnread || fresh.has(item.key))}
               isCurrent={group.some((item) => item.key === opened)}
               onOpen={setOpened}
             />
@@ -107,20 +107,22 @@ function useMarkRead(items: readonly ActivityEntry[], isEnabled: boolean): Reado
 
 interface ActivityRowProps {
   readonly group: ActivityGroup;
-  readonly isNew: boolean;
+  readonly newItems: readonly ActivityEntry[];
   readonly isCurrent: boolean;
   readonly onOpen: (key: string) => void;
 }
 
-function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): ReactNode {
-  const [item] = group;
+function ActivityRow({ group, newItems, isCurrent, onOpen }: ActivityRowProps): ReactNode {
+  const isNew = newItems.length > 0;
+  // Later replies in a thread must not bury a new mention.
+  const item = newItems.find(({ kind }) => kind === 'mention') ?? group[0];
   const { conversationId, sequence, userId } = item;
   const client = useClient();
   const conversation = useMemo(() => client.conversation(conversationId), [client, conversationId]);
   const quote = useStore(useMemo(() => conversation.quote(sequence), [conversation, sequence]));
   const isGroup = useStore(conversation.info).kind === 'group';
   const name = useName(userId) || strings.someone;
-  const userIds = [...new Set(group.map((each) => each.userId))];
+  const userIds = [...new Set([item, ...group].map((each) => each.userId))];
   const second = useName(userIds[1]) || strings.someone;
   const names = userIds.length > 1 ? strings.reactors(name, second, userIds.length - 2) : name;
   const { formatShort } = useTimes();
@@ -132,6 +134,9 @@ function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): Rea
     <>
       {strings.activityKinds[item.kind]}{' '}
       <EmojiText text={[...new Set(group.map(({ emoji }) => emoji))].join(' ')} />
+      {item.kind !== 'reaction' &&
+        newItems.length > 1 &&
+        ` · ${strings.newReplies(newItems.length)}`}
       {isGroup && (
         <>
           {' '}
@@ -145,7 +150,7 @@ function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): Rea
       <MessageItem
         sender={userId}
         name={names}
-        timeMs={item.timeMs}
+        timeMs={group[0].timeMs}
         context={context}
         isNew={isNew}
         onOpen={open}
@@ -162,7 +167,7 @@ function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): Rea
         </span>
       </span>
       <span className="when" data-new={isNew}>
-        {formatShort(item.timeMs)}
+        {formatShort(group[0].timeMs)}
         {isNew && <span className="sr-only"> {strings.unread}</span>}
       </span>
       <span className="activity-context clip">{context}</span>

@@ -1,0 +1,141 @@
+/** The unread thread replies of each conversation, which its own counts omit. They are fetched only while the store has subscribers. */
+import { resolveNotifyLevel } from '../../../../core/portable/messages/notification-rules.ts';
+import type { Client } from '../client-interface.ts';
+import { getEngine } from '../client.ts';
+import type { ConversationId, Sequence } from '../protocol/contract.ts';
+import { Cell, type Store } from '../store.ts';
+import { type FollowedThread, followedThreads } from './followed-threads.ts';
+import { type ActivityEntry, type Notifications, openNotifications } from './notifications.ts';
+import { markThreadRead } from './threads.ts';
+
+export interface UnreadReplies {
+  readonly conversationId: ConversationId;
+  /** Excludes replies that were also sent to the conversation, because its own count includes them. */
+  readonly count: number;
+  readonly mentions: number;
+  /** The newest reply, and its time. */
+  readonly sequence: Sequence;
+  readonly timeMs: number;
+  /** The most recently active thread. Absent if the replies appear in the timeline, because the history starts after their root. */
+  readonly root: Sequence | undefined;
+  /** False if the user has turned off all notifications for the conversation. */
+  readonly notifies: boolean;
+}
+
+type RepliesList = readonly UnreadReplies[];
+
+/** Bounds the search for old unread threads to the 150 most recently active threads. */
+const EXTRA_PAGES_MAX = 4;
+
+const stores = new WeakMap<Client, Store<RepliesList>>();
+
+/** Returns the same store on every call for a client. The list is empty until the client has connected. */
+export function unreadReplies(client: Client): Store<RepliesList> {
+  const store = stores.get(client) ?? createStore(client);
+  stores.set(client, store);
+  return store;
+}
+
+/** Returns the number for a native app's icon. The result is current only while `unreadReplies` has a subscriber. */
+export function countBadge(client: Client): number {
+  return unreadReplies(client)
+    .get()
+    .reduce(
+      (sum, { count, notifies }) => sum + (notifies ? count : 0),
+      client.unread.get().messages,
+    );
+}
+
+/** Has no effect while the client is offline. */
+export function markRepliesRead(client: Client, id: ConversationId): void {
+  for (const { conversationId, root, summary } of followedThreads(client).get().threads ?? [])
+    if (conversationId === id) markThreadRead(client.conversation(id), root, summary);
+}
+
+function createStore(client: Client): Store<RepliesList> {
+  const followed = followedThreads(client);
+  let stops: (() => void)[] = [];
+  let extraPages = 0;
+  const cell = new Cell<RepliesList>(
+    [],
+    (a, b) => JSON.stringify(a) === JSON.stringify(b),
+    (by) => {
+      for (const stop of stops) stop();
+      stops = by > 0 ? watch() : [];
+    },
+  );
+  function watch(): (() => void)[] {
+    const notifications = openNotifications(client, { host: getEngine(client).host });
+    const refresh = (): void => cell.set(listReplies(client, notifications));
+    refresh();
+    return [
+      followed.subscribe(() => {
+        refresh();
+        loadOlderUnread();
+      }),
+      notifications.activity.subscribe(refresh),
+      notifications.settings.subscribe(refresh),
+      client.on('changed', refresh),
+      () => notifications.close(),
+    ];
+  }
+  function loadOlderUnread(): void {
+    const { threads = [], unreadThreads, hasMore, failed } = followed.get();
+    const loaded = threads.filter(({ summary }) => summary.unreadCount).length;
+    if (!hasMore || failed || loaded >= unreadThreads || extraPages >= EXTRA_PAGES_MAX) return;
+    extraPages += 1;
+    followed.more();
+  }
+  return cell;
+}
+
+type ThreadCounts = Omit<UnreadReplies, 'notifies'>;
+
+function listReplies(client: Client, { activity, settings }: Notifications): RepliesList {
+  const { items } = activity.get();
+  const getInfo = (id: ConversationId) => client.conversation(id).info.get();
+  const found = [
+    ...(followedThreads(client).get().threads ?? []).flatMap((each) => countThread(each, items)),
+    ...items.flatMap(({ kind, conversationId, sequence, timeMs, threadRoot = 0 }) => {
+      if (kind !== 'mention' || threadRoot === 0) return [];
+      // The user cannot follow a thread that starts before their history.
+      const { first, readThrough } = getInfo(conversationId);
+      return threadRoot < first && sequence > readThrough
+        ? { conversationId, count: 1, mentions: 1, sequence, timeMs, root: undefined }
+        : [];
+    }),
+  ];
+  const sums = new Map<ConversationId, ThreadCounts>();
+  for (const each of found.sort((a, b) => b.timeMs - a.timeMs)) {
+    const newer = sums.get(each.conversationId);
+    sums.set(each.conversationId, {
+      ...(newer ?? each),
+      count: each.count + (newer?.count ?? 0),
+      mentions: each.mentions + (newer?.mentions ?? 0),
+      root: newer?.root ?? each.root,
+    });
+  }
+  const nowMs = getEngine(client).host.nowMs();
+  const level = settings.get()?.level ?? 'all';
+  return [...sums.values()].map((each) => ({
+    ...each,
+    notifies: resolveNotifyLevel(getInfo(each.conversationId), level, nowMs) !== 'none',
+  }));
+}
+
+/** The thread's count is exact. Activity, which covers only recent replies, shows which of them are mentions or broadcasts. */
+function countThread(
+  { conversationId, root, lastReply = root, summary }: FollowedThread,
+  items: readonly ActivityEntry[],
+): ThreadCounts | [] {
+  const { unreadCount = 0, readThrough = 0, lastTimeMs: timeMs = 0 } = summary;
+  if (unreadCount === 0) return [];
+  const unread = items.filter(
+    (item) => item.conversationId === conversationId && item.sequence > readThrough,
+  );
+  const count = unreadCount - unread.filter((item) => item.broadcastRoot === root).length;
+  const mentions = unread.filter((item) => item.threadRoot === root && item.kind === 'mention');
+  return count > 0
+    ? { conversationId, count, mentions: mentions.length, sequence: lastReply, timeMs, root }
+    : [];
+}
