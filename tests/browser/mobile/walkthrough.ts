@@ -205,6 +205,7 @@ export function testWebBuild(): void {
     await app.tap(BO);
     await app.check('direct', 'Packing list');
     await app.page.getByRole('link', { name: 'the forecast' }).click();
+    await app.page.getByRole('dialog').waitFor();
     await app.check('open link', 'Open this link?');
     await app.tap('Cancel', 'Back', /^Harbor festival/);
     await app.waitForImage(app.findMessage('Last year'));
@@ -235,7 +236,8 @@ export function testWebBuild(): void {
     await app.tap('Back', /^Harbor festival/, 'Media, files and links');
     await app.findButton('View photo').waitFor();
     await app.check('shared media');
-    await app.tap('Back', 'Back', 'Back', BO, BO);
+    await app.tap('Back', 'Back', 'Back', BO);
+    await app.page.getByRole('heading', { name: 'Bo Lind' }).click();
     await checkSheet(/^Disappearing messages/, 'timer');
     await app.tap('Back', 'Back', 'New message', 'Invite people');
     await app.check('invite people', 'Share this link');
