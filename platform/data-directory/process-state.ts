@@ -12,6 +12,8 @@ export const PROCESS_TOOL_ENV: NodeJS.ProcessEnv = {
   PATH: '/bin:/usr/bin:/usr/sbin',
   LC_ALL: 'C',
   TZ: 'UTC',
+  // The app's tests import this file, and Expo's types require this variable.
+  NODE_ENV: 'production',
 };
 
 interface ProcessState {
