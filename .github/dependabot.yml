@@ -76,7 +76,8 @@ updates:
         patterns: ["*"]
 
   - package-ecosystem: maven
-    directories: [/clients/java, /clients/kotlin, /tests/cassandra, /tests/kafka]
+    directories:
+      [/clients/java, /clients/kotlin, /tests/browser/mobile/kotlin, /tests/cassandra, /tests/kafka]
     schedule:
       interval: monthly
     groups:

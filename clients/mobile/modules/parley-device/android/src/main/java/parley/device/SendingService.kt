@@ -22,7 +22,7 @@ class SendingService : Service() {
   override fun onStartCommand(intent: Intent?, flags: Int, startId: Int): Int {
     val title = getString(R.string.parley_sending)
     val channel = NotificationChannel(CHANNEL_ID, title, NotificationManager.IMPORTANCE_LOW)
-    getSystemService(NotificationManager::class.java).createNotificationChannel(channel)
+    checkNotNull(getSystemService(NotificationManager::class.java)).createNotificationChannel(channel)
     val notification = Notification.Builder(this, CHANNEL_ID)
       .setSmallIcon(android.R.drawable.stat_sys_upload)
       .setContentTitle(title)

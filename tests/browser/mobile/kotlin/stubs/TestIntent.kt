@@ -1,0 +1,7 @@
+package androidx.test.runner.intent
+
+interface IntentMonitor
+
+object IntentMonitorRegistry {
+  @JvmStatic fun registerInstance(monitor: IntentMonitor?) {}
+}

@@ -1,0 +1,3 @@
+package androidx.test.internal.runner.intent
+
+class IntentMonitorImpl : androidx.test.runner.intent.IntentMonitor
