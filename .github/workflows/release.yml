@@ -145,8 +145,20 @@ jobs:
           java-version: 17
       - run: .ci/smoke/android
 
+  ios:
+    runs-on: macos-26
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: .ci/smoke/ios
+
   publish:
-    needs: [packages, debian, image, kind, macos, android]
+    needs: [packages, debian, image, kind, macos, android, ios]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

@@ -21,9 +21,11 @@ if arguments.count > 5 {
     let sent = try await post("v1/conversations/\(arguments[4])/messages", body, token: tokens["accessToken"] as! String)
     print("sent with sequence", sent["sequence"]!)
 }
+var socket = URLComponents(url: url.appending(path: "v1/ws"), resolvingAgainstBaseURL: false)!
+socket.scheme = url.scheme == "https" ? "wss" : "ws"
 var (syncToken, read) = ("", [String: Json]())
 while true {  // Each iteration opens a connection and resumes where the previous one ended.
-    let live = URLSession.shared.webSocketTask(with: url.appending(path: "v1/ws"), protocols: ["parley.v1.json"])
+    let live = URLSession.shared.webSocketTask(with: socket.url!, protocols: ["parley.v1.json"])
     func tell(_ frame: Json) async throws {
         try await live.send(.string(String(decoding: JSONSerialization.data(withJSONObject: frame), as: UTF8.self)))
     }
