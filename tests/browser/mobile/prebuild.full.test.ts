@@ -82,6 +82,17 @@ describe("the mobile app's native projects", () => {
       assert.match(readConfig('debug'), /Permitted="true"/);
     });
 
+    it("omits ML Kit's document scanner, which the precompiled camera library would add", async () => {
+      const property = 'expo.camera.document-scanner-enabled';
+      assert.ok(read('node_modules/expo-camera/android/build.gradle').includes(`'${property}'`));
+      assert.ok(read('android/gradle.properties').split('\n').includes(`${property}=false`));
+      const linked = await runInApp(
+        'npx expo-modules-autolinking resolve --platform android --json',
+      );
+      const { configuration } = JSON.parse(linked) as { configuration: unknown };
+      assert.deepEqual(configuration, { buildFromSource: ['expo-camera'] });
+    });
+
     it('has a notification icon with a transparent background', async () => {
       const setting =
         /firebase.messaging.default_notification_icon" android:resource="@drawable\/(\w+)"/;
