@@ -1,6 +1,6 @@
 /** The messages and the composer of a conversation or a thread. */
 import type { Conversation, Place, Timeline } from '@parley/sdk';
-import { Announcer } from '@parley/sdk/internal';
+import { useAwaitsConnection, Announcer } from '@parley/sdk/internal';
 import { useClient, useConnection, useInfo, useStore } from '@parley/sdk/react';
 import { useIsFocused } from '@react-navigation/native';
 import { useCallback, useEffect, useState } from 'react';
@@ -41,6 +41,7 @@ export function ChatBody({ conversation, target }: ChatBodyProps) {
   const timeline = useTimelineAt(conversation, jump, isSynced);
   const state = useStore(timeline);
   const isLive = useConnection().phase === 'live';
+  const awaitsConnection = useAwaitsConnection(state);
   const retry = (): void => jumpTo(jump.to, 'here');
   useEffect(() => {
     if (isLive && state?.failed !== undefined) retry();
@@ -52,7 +53,9 @@ export function ChatBody({ conversation, target }: ChatBodyProps) {
   return (
     <LinkProvider>
       <View style={{ flex: 1, backgroundColor: colors.canvas }}>
-        {state?.failed !== undefined && <Button label={strings.loadFailed} onPress={retry} />}
+        {state?.failed !== undefined && !awaitsConnection && (
+          <Button label={strings.loadFailed} onPress={retry} />
+        )}
         {timeline ? (
           <MessageList {...{ conversation, timeline, jump, isVisible }} onJump={jumpTo} />
         ) : (

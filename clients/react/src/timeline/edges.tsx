@@ -8,7 +8,7 @@ import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { useName } from '../names/use-title.ts';
-import { wouldStartPlaintext } from '@parley/sdk/internal';
+import { useAwaitsConnection, wouldStartPlaintext } from '@parley/sdk/internal';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useDelay } from '../ui/use-delay.ts';
@@ -25,7 +25,9 @@ interface EdgeProps {
 /** Shown above the oldest row. Renders an error with a Retry button, a loading indicator, or the start of the conversation. */
 export function OlderEdge(props: EdgeProps): ReactNode {
   const { state, timeline } = props;
+  const awaitsConnection = useAwaitsConnection(state);
   if (!props.isTop || props.info.deleted) return null;
+  if (awaitsConnection) return <Loading />;
   if (state.failed !== undefined) {
     // A feed may contain only articles.
     return (
