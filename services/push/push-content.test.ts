@@ -86,8 +86,8 @@ describe('notification content', () => {
       buildPushMessage(createContext(text, { isGroup: true, name: 'Crew', sender }), {
         preview: 'full',
       }).body;
-    assert.equal(build('ليلى', 'hi'), '\u2068ليلى\u2069: hi');
-    assert.equal(build('Ana', 'مرحبا'), '\u2068Ana\u2069: مرحبا');
+    assert.equal(build('ليلى', 'hi'), '\u200e\u2068ليلى\u2069: hi');
+    assert.equal(build('Ana', 'مرحبا'), '\u200f\u2068Ana\u2069: مرحبا');
   });
 
   it('names the sender only once in a nameless group', () => {

@@ -1,7 +1,7 @@
 /** Turns a catalog of ICU messages into strings and functions. docs/contribute/translating.md describes the format. */
 import { IntlMessageFormat } from 'intl-messageformat';
 import { RIGHT_TO_LEFT } from '../text/right-to-left.ts';
-import { getDirection } from './languages.ts';
+import { getDirection, withLatinDigits } from './languages.ts';
 
 interface Grammar {
   readonly you?: string;
@@ -44,7 +44,9 @@ export function compileCatalog(language: string, catalog: object, reader?: strin
     const [name, ...parameters] = parseKey(key);
     let message: IntlMessageFormat | undefined;
     const format = (...args: unknown[]): unknown => {
-      message ??= new IntlMessageFormat(value, language, undefined, { ignoreTag: true });
+      message ??= new IntlMessageFormat(value, withLatinDigits(language), undefined, {
+        ignoreTag: true,
+      });
       const translate = (item: unknown): unknown =>
         Array.isArray(item)
           ? item.map(translate)
@@ -107,7 +109,11 @@ export function canReorder(text: string, language: string): boolean {
 
 /** Returns "Sender: text" as plain text that takes its direction from the text, not from the name. */
 export function prefixSender(sender: string, text: string): string {
-  return `${RIGHT_TO_LEFT.test(sender + text) ? `\u2068${sender}\u2069` : sender}: ${text}`;
+  if (!RIGHT_TO_LEFT.test(sender + text)) return `${sender}: ${text}`;
+  // HTML's `dir="auto"` does not skip isolated text when it looks for the first letter.
+  const first = /[\p{L}\u200e\u200f]/u.exec(text)?.[0];
+  const mark = first === undefined ? '' : RIGHT_TO_LEFT.test(first) ? '\u200f' : '\u200e';
+  return `${mark}\u2068${sender}\u2069: ${text}`;
 }
 
 /** Fills the gaps of `override` from `base`. */

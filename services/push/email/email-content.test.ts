@@ -68,7 +68,7 @@ describe('an email about missed messages', () => {
   });
 
   it('does not take a line’s direction from the sender’s name', () =>
-    assert.match(build('ليلى', 'Lunch?').text, /^> \u2068ليلى\u2069: Lunch\?$/m));
+    assert.match(build('ليلى', 'Lunch?').text, /^> \u200e\u2068ليلى\u2069: Lunch\?$/m));
 
   it('counts the files of a message with text, in the reader’s language', () => {
     const { text } = build('Ana', 'Bitte', {

@@ -1,13 +1,16 @@
 /** Formats times with `Intl.DateTimeFormat`, because Hermes has no `Intl.RelativeTimeFormat`. */
 import { splitTimer } from '@parley/sdk/internal';
+import { withLatinDigits } from '@parley/sdk/portable/i18n/languages';
 import { strings } from '../i18n/strings.ts';
+
+const LOCALE = withLatinDigits();
 
 export function formatTimer(durationMs: number): string {
   return strings.timerLength(...splitTimer(durationMs));
 }
 
 export function formatTime(timeMs: number): string {
-  return new Date(timeMs).toLocaleTimeString(undefined, { hour: 'numeric', minute: '2-digit' });
+  return new Date(timeMs).toLocaleTimeString(LOCALE, { hour: 'numeric', minute: '2-digit' });
 }
 
 export function formatDay(timeMs: number): string {
@@ -15,7 +18,7 @@ export function formatDay(timeMs: number): string {
   if (isSameDay(timeMs, now.getTime())) return strings.today;
   if (isSameDay(timeMs, new Date().setDate(now.getDate() - 1))) return strings.yesterday;
   const isThisYear = date.getFullYear() === now.getFullYear();
-  return date.toLocaleDateString(undefined, {
+  return date.toLocaleDateString(LOCALE, {
     day: 'numeric',
     month: 'short',
     ...(isThisYear ? {} : { year: 'numeric' }),

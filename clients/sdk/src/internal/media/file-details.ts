@@ -1,4 +1,5 @@
 /** Classifies files, and formats their sizes and durations. */
+import { withLatinDigits } from '../../../../../core/portable/i18n/languages.ts';
 import type { Attachment } from '../../protocol/contract.ts';
 
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';
@@ -21,7 +22,7 @@ export function formatBytes(bytes: number, units: string): string {
   const step = bytes < 1000 ? 0 : Math.min(3, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
   const digits = step > 0 && value < 10 ? 1 : 0;
-  const number = value.toLocaleString(undefined, { maximumFractionDigits: digits });
+  const number = value.toLocaleString(withLatinDigits(), { maximumFractionDigits: digits });
   return `${number} ${units.split(' ')[step]}`;
 }
 
