@@ -24,7 +24,7 @@ interface SetupServiceOptions {
   readonly log: Logger;
 }
 
-type CachedProfile = Omit<WorkspaceProfile, 'isTeam'> & { readonly logo: Uint8Array };
+type CachedProfile = Pick<WorkspaceProfile, 'name' | 'logoVersion'> & { readonly logo: Uint8Array };
 
 /** Anyone can request the profile, so requests must not each cause a query. */
 const PROFILE_CACHE_MS = 1000;
@@ -117,8 +117,8 @@ export class SetupService implements SetupCalls {
 
   async getWorkspaceProfile(): Promise<WorkspaceProfile> {
     const { name, logoVersion } = await this.getWorkspaceLogo();
-    const isTeam = this.#options.settings.live.config.workspaceType === 'team';
-    return { name, logoVersion, isTeam };
+    const { workspaceType, termsUrl, privacyUrl } = this.#options.settings.live.config;
+    return { name, logoVersion, isTeam: workspaceType === 'team', termsUrl, privacyUrl };
   }
 
   getWorkspaceLogo(): Promise<CachedProfile> {

@@ -134,8 +134,8 @@ const TABLE = {
   'Users.Search': { handler: 'gateway+identity', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
   'Users.UpdateMe': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, applications: 'allowed' },
   'Users.DeleteMe': { handler: 'identity', callers: 'signed-in', feature: 'erasure', outage: 'renew', guests: true, applications: 'allowed' },
-  'Users.SetContact': { handler: 'identity', callers: 'signed-in', feature: 'contacts', outage: 'renew', applications: 'allowed' },
-  'Users.ListContacts': { handler: 'identity', callers: 'signed-in', feature: 'contacts', outage: 'grace', applications: 'allowed' },
+  'Users.SetContact': { handler: 'identity', callers: 'signed-in', feature: 'contacts', outage: 'renew', guests: true, applications: 'allowed' },
+  'Users.ListContacts': { handler: 'identity', callers: 'signed-in', feature: 'contacts', outage: 'grace', guests: true, applications: 'allowed' },
   'Users.GetPermissions': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
 
   'Devices.List': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, applications: 'allowed' },
@@ -143,7 +143,7 @@ const TABLE = {
   'Devices.Remove': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, applications: 'allowed' },
   'Devices.TestPush': { handler: 'identity', callers: 'signed-in', feature: 'push', outage: 'renew', applications: 'allowed' },
 
-  'Reports.Create': { handler: 'gateway', callers: 'signed-in', feature: 'reports', outage: 'grace', applications: 'allowed' },
+  'Reports.Create': { handler: 'gateway', callers: 'signed-in', feature: 'reports', outage: 'grace', guests: true, applications: 'allowed' },
 
   'Messages.Send': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, sendOnlyBots: true, applications: 'allowed' },
   'Messages.SendTyping': { handler: 'gateway', callers: 'signed-in', feature: 'typing', outage: 'grace', sendOnlyBots: true },

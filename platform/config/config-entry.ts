@@ -82,6 +82,10 @@ export function siteUrl(doc: string): TextEntry {
   return text('', SITE_OR_EMPTY, 'URL without a path', doc);
 }
 
+export function pageUrl(doc: string): TextEntry {
+  return text('', /^$|^https?:\/\/[^\s/?#@]+([/?#]\S*)?$/, 'HTTP or HTTPS URL', doc);
+}
+
 export function path(value: string, doc: string): TextEntry {
   return { type: 'path', default: value, unit: 'path', pattern: ANY, doc, reloadable: false };
 }

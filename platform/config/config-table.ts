@@ -13,6 +13,7 @@ import {
   list,
   secret,
   reloadable,
+  pageUrl,
   path,
   siteUrl,
   text,
@@ -683,6 +684,16 @@ export const CONFIG_TABLE = {
     choice(
       ['friends', 'team'],
       'The defaults that users get when they first sign in. With `friends`, they have the messenger layout and are notified of all messages. With `team`, they have the workspace layout and are notified of DMs and mentions. Users who have already signed in keep their settings.',
+    ),
+  ),
+  termsUrl: reloadable(
+    pageUrl(
+      'Address of your terms of service. The web client and the app link to it at sign-up and in their settings.',
+    ),
+  ),
+  privacyUrl: reloadable(
+    pageUrl(
+      'Address of your privacy policy. The web client and the app link to it at sign-up and in their settings.',
     ),
   ),
   passwords: choice(

@@ -38,8 +38,8 @@ export class SetupRoutes implements HttpService {
     if (path === LOGO) return this.#serveLogo(query.get('v'));
     if (path === MANIFEST) return this.#serveManifest();
     if (path !== PROFILE) return jsonResponse(200, await this.#handleSetup(exchange));
-    const { name, logoVersion, isTeam } = await this.#calls.getWorkspaceProfile();
-    return jsonResponse(200, { name, logoUrl: logoVersion && `${LOGO}?v=${logoVersion}`, isTeam });
+    const { logoVersion, ...profile } = await this.#calls.getWorkspaceProfile();
+    return jsonResponse(200, { ...profile, logoUrl: logoVersion && `${LOGO}?v=${logoVersion}` });
   }
 
   async #serveManifest(): Promise<HttpResponse> {

@@ -42,6 +42,8 @@ const READERS = {
   signup: 'main',
   signupCheck: 'main',
   workspaceType: 'main',
+  termsUrl: 'main',
+  privacyUrl: 'main',
   mailNotifications: 'main',
   mailNotificationDelayMs: 'main',
   oidcChatGroups: 'main',

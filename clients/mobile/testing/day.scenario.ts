@@ -8,6 +8,7 @@ const CHAPTERS = [
   'threads',
   'media',
   'people',
+  'guests',
   'sharing',
   'encryption',
   'failures',

@@ -16,7 +16,7 @@ describe('reconciling contacts', () => {
     };
     await new Contacts({
       store: store as PgContacts,
-      accounts: { filterExisting: async () => [] },
+      accounts: { findAccounts: async () => [] },
       filterVisible: async () => [],
       clock: new VirtualTime(),
       propagateContact: async (change) => {

@@ -23,7 +23,7 @@ import { parseUserId } from './new-ids.ts';
 
 interface ContactsDependencies {
   readonly store: PgContacts;
-  readonly accounts: Pick<PgAccounts, 'filterExisting'>;
+  readonly accounts: Pick<PgAccounts, 'findAccounts'>;
   readonly clock: Clock;
   readonly filterVisible: VisibilityFilter;
   /** Propagates a contact change to the conversation log. Rejects if the outcome is unknown. */
@@ -32,6 +32,8 @@ interface ContactsDependencies {
 
 /** Includes removed contacts, which are purged after a while. */
 const CONTACTS_MAX = 5_000;
+/** Anyone with a link can create guests, and each block takes space in a log. */
+const GUEST_CONTACTS_MAX = 100;
 const PAGE_MAX = 200;
 const RELATIONS_MAX = 500;
 const ENDED_KEPT_MS = 31 * 24 * 3_600_000;
@@ -67,12 +69,20 @@ export class Contacts {
       });
     if (userId === caller.userId)
       throw fieldError('userId', 'you cannot add yourself as a contact');
-    if ((await accounts.filterExisting(await filterVisible(caller.userId, [userId]))).length === 0)
+    const visible = await filterVisible(caller.userId, [userId]);
+    const found = await accounts.findAccounts([caller.userId, ...visible]);
+    const kinds = new Map(found.map((account) => [account.userId, account.kind]));
+    const isGuest = kinds.get(caller.userId) === 'guest';
+    if (isGuest && state === 'friend')
+      throw new ParleyError('SCOPE_REQUIRED', 'guests cannot add friends: an account is required');
+    const kind = kinds.get(userId) ?? 'deleted';
+    if (kind === 'deleted' || (kind === 'guest' && state === 'friend'))
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
+    const countMax = isGuest ? GUEST_CONTACTS_MAX : CONTACTS_MAX;
     const wanted = { ownerId: caller.userId, userId, state, updateTimeMs: clock.nowMs() };
-    const written = await store.setContact(wanted, CONTACTS_MAX);
+    const written = await store.setContact(wanted, countMax);
     if (written === 'full')
-      throw new ParleyError('QUOTA_EXCEEDED', `you can have at most ${CONTACTS_MAX} contacts`);
+      throw new ParleyError('QUOTA_EXCEEDED', `you can have at most ${countMax} contacts`);
     await propagateContact(written);
     await store.markSettled(written);
     return toContact(written);

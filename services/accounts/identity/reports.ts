@@ -16,7 +16,9 @@ import type { PublicKeys } from './public-keys.ts';
 import { checkFreeText } from './text-rules.ts';
 
 const HOUR_MS = 3_600_000;
-const REPORTS_PER_HOUR_MAX = 10;
+const REPORTS_MAX = 10;
+/** The period of `REPORTS_MAX`. It is longer for guests, because anyone with a link can create them. */
+const PERIODS_MS = { hour: HOUR_MS, day: 24 * HOUR_MS };
 const CLOSED_KEPT_MS = 90 * 24 * HOUR_MS;
 
 interface ReportsDependencies {
@@ -54,6 +56,8 @@ export class Reports {
     if ((await this.#accounts.findAccounts(visible)).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     const messages = await this.#verifyMessages(caller, request);
+    const [reporter] = await this.#accounts.findAccounts([caller.userId]);
+    const period = reporter?.kind === 'guest' ? 'day' : 'hour';
     const nowMs = this.#clock.nowMs();
     const made = await this.#store.insertReport({
       row: {
@@ -67,14 +71,14 @@ export class Reports {
         closeTimeMs: undefined,
       },
       requestId: requestId.toLowerCase(),
-      sinceMs: nowMs - HOUR_MS,
-      countMax: REPORTS_PER_HOUR_MAX,
+      sinceMs: nowMs - PERIODS_MS[period],
+      countMax: REPORTS_MAX,
     });
     if (made !== 'limited') return made;
     throw retryError(
       'RATE_LIMITED',
-      `you can send at most ${REPORTS_PER_HOUR_MAX} reports per hour`,
-      HOUR_MS / REPORTS_PER_HOUR_MAX,
+      `you can send at most ${REPORTS_MAX} reports per ${period}`,
+      PERIODS_MS[period] / REPORTS_MAX,
     );
   }
 

@@ -5,6 +5,9 @@ export interface WorkspaceProfile {
   /** Changes whenever the logo does. Empty if there is no logo. */
   readonly logoVersion: string;
   readonly isTeam: boolean;
+  /** Empty if not set. */
+  readonly termsUrl: string;
+  readonly privacyUrl: string;
 }
 
 export interface SetupRequest {

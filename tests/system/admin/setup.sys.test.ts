@@ -92,6 +92,8 @@ describe('the setup link', () => {
       name: 'Acme',
       logoUrl: '',
       isTeam: false,
+      termsUrl: '',
+      privacyUrl: '',
     });
     await server.stop();
     assert.doesNotMatch(server.log, /setup link/);

@@ -13,6 +13,8 @@ export interface ServerInfo {
   /** The workspace's name. Any server can claim any name, so show the host too. */
   readonly name?: string | undefined;
   readonly isTeam: boolean;
+  readonly termsUrl?: string | undefined;
+  readonly privacyUrl?: string | undefined;
 }
 
 /** Rejects with a message for the user. */
@@ -28,8 +30,8 @@ export async function fetchServer(url: string): Promise<ServerInfo> {
   const meta = await readJson(response);
   const { features } = meta;
   if (!Array.isArray(features)) throw new Error(strings.notParley(host));
-  const { name, isTeam = false } = await readJson(workspace);
-  return { url, features, policy: parsePolicy(meta), name, isTeam };
+  const { name, isTeam = false, termsUrl, privacyUrl } = await readJson(workspace);
+  return { url, features, policy: parsePolicy(meta), name, isTeam, termsUrl, privacyUrl };
 }
 
 async function readJson(response: Response): Promise<Partial<ServerInfo>> {

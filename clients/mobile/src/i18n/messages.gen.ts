@@ -452,6 +452,7 @@ export type Messages = {
   block: string;
   askBlock: (name: string) => string;
   askBlockMore: string;
+  askBlockGuestMore: string;
   inviteByLink: string;
   join: string;
   invitedTo: (count: number, isChannel: boolean) => string;
@@ -498,6 +499,9 @@ export type Messages = {
   readReceipts: string;
   readReceiptsNote: string;
   blockedPeople: string;
+  termsConsent: string;
+  termsOfService: string;
+  privacyPolicy: string;
   nobodyBlocked: string;
   wrongPassword: string;
   aDevice: string;
@@ -594,7 +598,6 @@ export type Messages = {
   nameField: string;
   groupInfo: string;
   groupNameMissing: string;
-  guestsCannotReport: string;
   inviteLinkNote: string;
   signupLinkTerms: string;
   membersCanAdd: string;

@@ -1,6 +1,7 @@
 /** The fields and choices of the first sign-in step. */
 import { type Action, type getEmailCheck, suggestUsername } from '@parley/sdk/internal';
 import type { TextInputProps } from 'react-native';
+import { LegalLinks } from '../account/legal-links.tsx';
 import { strings } from '../i18n/strings.ts';
 import { Button, Field } from '../ui/controls.tsx';
 import { Banner } from '../ui/screen.tsx';
@@ -78,6 +79,10 @@ export function SignInForm(props: SignInFormProps) {
             <Button label={strings.joinAsGuest} onPress={() => show('guest')} />
           )}
           {!canSignUp && mode === 'sign-in' && <Banner text={strings.signupClosed} />}
+          <LegalLinks
+            server={server}
+            canJoin={mode !== 'sign-in' || policy.provider !== undefined}
+          />
         </>
       }
     >

@@ -1,6 +1,6 @@
 /** A person's profile, and the settings of the DM with them if there is one. */
 import { directConversationId } from '@parley/sdk';
-import { useHasFeature } from '@parley/sdk/internal';
+import { useHasFeature, useInvolvesGuest } from '@parley/sdk/internal';
 import { useClient, useInfo, useMe, usePerson, useStore } from '@parley/sdk/react';
 import { useState } from 'react';
 import { ScrollView } from 'react-native';
@@ -46,7 +46,7 @@ export function PersonScreen({ navigation, route }: ScreenProps<'person'>) {
           {hasChat && <ChatRows conversation={conversation} />}
         </Section>
         {hasChat && <EncryptionRows conversation={conversation} />}
-        {me.kind !== 'guest' && userId !== me.userId && user?.kind !== 'deleted' && (
+        {userId !== me.userId && user?.kind !== 'deleted' && (
           <ContactRows userId={userId} name={name} canAdd={canMessage} />
         )}
       </ScrollView>
@@ -59,6 +59,7 @@ function ContactRows({ userId, name, canAdd }: { userId: string; name: string; c
   const { people } = useClient();
   const hasFeature = useHasFeature();
   const state = useStore(people.contacts).get(userId);
+  const involvesGuest = useInvolvesGuest(userId);
   const run = useRowAction();
   const [isBlocking, setBlocking] = useState(false);
   // The row can change before the response arrives, and a tap on the new row is not a double tap.
@@ -96,7 +97,7 @@ function ContactRows({ userId, name, canAdd }: { userId: string; name: string; c
       {isBlocking && (
         <Confirm
           title={strings.askBlock(name)}
-          text={strings.askBlockMore}
+          text={involvesGuest ? strings.askBlockGuestMore : strings.askBlockMore}
           label={strings.block}
           onConfirm={() => people.setContact(userId, 'blocked')}
           onClose={() => setBlocking(false)}

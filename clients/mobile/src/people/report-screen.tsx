@@ -1,6 +1,6 @@
 /** Reports a person or a message to the server's admins. */
-import { useHasFeature } from '@parley/sdk/internal';
-import { useClient, useInfo, useMe, useStore, useTimeline } from '@parley/sdk/react';
+import { useHasFeature, useInvolvesGuest } from '@parley/sdk/internal';
+import { useClient, useInfo, useStore, useTimeline } from '@parley/sdk/react';
 import { useRef, useState } from 'react';
 import { View } from 'react-native';
 import { REPORT_TEXT_MAX } from '@parley/sdk/portable/limits';
@@ -20,9 +20,7 @@ export function ReportScreen({ navigation, route }: ScreenProps<'report'>) {
   return (
     <Screen>
       <Header title={strings.report} subtitle={useName(userId)} onBack={navigation.goBack} />
-      {useMe().kind === 'guest' ? (
-        <Note text={strings.guestsCannotReport} />
-      ) : message ? (
+      {message ? (
         <MessageReport userId={userId} {...message} />
       ) : (
         <ReportForm
@@ -70,6 +68,7 @@ function ReportForm({ userId, quote, note, report }: ReportFormProps) {
   const name = useName(userId);
   const isBlocked = useStore(people.contacts).get(userId) === 'blocked';
   const canBlock = useHasFeature()('contacts') && !isBlocked;
+  const involvesGuest = useInvolvesGuest(userId);
   const [text, setText] = useState('');
   const [shouldBlock, setShouldBlock] = useState(false);
   const { run, isBusy, error, setError } = useAction();
@@ -100,7 +99,7 @@ function ReportForm({ userId, quote, note, report }: ReportFormProps) {
         <View style={{ marginHorizontal: -20 }}>
           <SwitchRow
             title={strings.alsoBlock(name)}
-            detail={strings.askBlockMore}
+            detail={involvesGuest ? strings.askBlockGuestMore : strings.askBlockMore}
             value={shouldBlock}
             onChange={setShouldBlock}
           />

@@ -6,6 +6,8 @@ import type { PushStatus } from '@parley/sdk/react-native';
 import { useState } from 'react';
 import { Linking, Platform, ScrollView } from 'react-native';
 import { Avatar, getName } from '../account/avatar.tsx';
+import { LegalLinks } from '../account/legal-links.tsx';
+import { useServerInfo } from '../account/server-info.ts';
 import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
 import type { ScreenProps } from '../routes.ts';
@@ -29,6 +31,7 @@ const PUSH_TEXTS: Readonly<Record<PushStatus, string>> = {
 export function SettingsScreen({ navigation }: ScreenProps<'settings'>) {
   const { url, pushState, e2ee } = useSession();
   const me = useMe();
+  const server = useServerInfo();
   const { status } = useStore(pushState);
   const hasFeature = useHasFeature();
   const hasEncryption = (useStore(e2ee?.state)?.phase ?? 'off') !== 'off' && me.kind !== 'guest';
@@ -94,6 +97,7 @@ export function SettingsScreen({ navigation }: ScreenProps<'settings'>) {
               : { detail: strings.askAdminToDelete })}
           />
         </Section>
+        <LegalLinks server={server} />
       </ScrollView>
       {isConfirming && <SignOutSheet onClose={() => setConfirming(false)} />}
     </Screen>

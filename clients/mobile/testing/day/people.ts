@@ -340,7 +340,7 @@ step('shows a guest only what they can do, and pages a large group', async () =>
   await scroll(0);
   await tap(button('Visitor 499'));
   await see(heading('Profile'));
-  expect(outline()).not.toMatch(/Message|Add to contacts|Block|Report/);
+  expect(outline()).not.toMatch(/Message|Add to contacts/);
   await day.resume();
 });
 

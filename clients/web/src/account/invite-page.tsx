@@ -13,6 +13,7 @@ import { strings } from '../i18n/strings.ts';
 import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
 import { useInvitation } from './use-invitation.ts';
+import { LegalLinks } from '../workspace/legal-links.tsx';
 import { useWorkspace } from '../workspace/workspace.ts';
 
 export interface InvitePageProps {
@@ -69,6 +70,7 @@ export function InvitePage(props: InvitePageProps): ReactNode {
       {heading}
       <GuestForm {...props} />
       {guestSwitch}
+      <LegalLinks canJoin />
     </Card>
   );
 }

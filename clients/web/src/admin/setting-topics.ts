@@ -6,7 +6,10 @@ type Topic = keyof typeof adminStrings.settingTopics;
 
 /** The topics in display order. The first match applies. */
 const TOPICS: readonly (readonly [Topic, RegExp])[] = [
-  ['accounts', /^(SIGNUP($|_)|SPAM_|WORKSPACE_|PASSWORD|SECOND_|TOKEN_|ACCESS_|REFRESH_)/],
+  [
+    'accounts',
+    /^(SIGNUP($|_)|SPAM_|WORKSPACE_|TERMS_|PRIVACY_|PASSWORD|SECOND_|TOKEN_|ACCESS_|REFRESH_)/,
+  ],
   ['messages', /^(GROUP_|CHANNEL_|EDIT_|FEATURES_|PRESENCE|ENCRYPT|VAULT_|CARDS_)/],
   ['retention', /^(HISTORY|UNDELIVERED|ERASED|AUDIT|MEDIA_RETENTION)_/],
   ['files', /^MEDIA_/],

@@ -196,6 +196,7 @@ export type Messages = {
   block: string;
   askBlock: (name: string) => string;
   askBlockMore: string;
+  askBlockGuestMore: string;
   inviteByLink: string;
   join: string;
   invitedTo: (count: number, isChannel: boolean) => string;
@@ -274,6 +275,9 @@ export type Messages = {
   readReceipts: string;
   readReceiptsNote: string;
   blockedPeople: string;
+  termsConsent: string;
+  termsOfService: string;
+  privacyPolicy: string;
   nobodyBlocked: string;
   wrongPassword: string;
   aDevice: string;

@@ -2,6 +2,7 @@
  * The actions available for a user: add or remove as a contact, block or unblock, and report. Only blocking asks for
  * confirmation.
  */
+import { useInvolvesGuest } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
@@ -16,6 +17,7 @@ import { describeError } from '@parley/react/internal/text/reason-text.ts';
 export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {
   const { people: users } = useClient();
   const state = useStore(users.contacts).get(userId) ?? 'none';
+  const involvesGuest = useInvolvesGuest(userId);
   const notify = useToast();
   const isReadOnly = useIsReadOnly();
   const [dialog, setDialog] = useState<'block' | 'report' | undefined>(undefined);
@@ -28,7 +30,7 @@ export function UserActions({ userId, name }: { userId: string; name: string }):
     return (
       <InlineConfirm
         question={strings.askBlock(name)}
-        follows={strings.askBlockMore}
+        follows={involvesGuest ? strings.askBlockGuestMore : strings.askBlockMore}
         yes={strings.block}
         onCancel={() => setDialog(undefined)}
         onConfirm={() => set('blocked')}
@@ -39,7 +41,7 @@ export function UserActions({ userId, name }: { userId: string; name: string }):
   const isFriend = state === 'friend';
   return (
     <div className="card-list">
-      {!isBlocked && (
+      {!isBlocked && !involvesGuest && (
         <ActionRow
           icon={isFriend ? 'check' : 'person'}
           label={isFriend ? strings.dropContact : strings.addContact}

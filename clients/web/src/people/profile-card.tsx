@@ -16,12 +16,18 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallContext } from '@parley/react/internal/calls/call-context.ts';
 import { openConversation } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { getAvailability, useHasFeature, useUserPresence } from '@parley/sdk/internal';
+import {
+  getAvailability,
+  useHasFeature,
+  useInvolvesGuest,
+  useUserPresence,
+} from '@parley/sdk/internal';
 import { formatPresence } from '@parley/react/internal/chat/use-presence.ts';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getDisplayName, getHandle } from '@parley/react/internal/text/names.ts';
 import { ProfileContext } from '@parley/react/internal/people/profile-button.tsx';
+import { UserActions } from '../info/user-actions.tsx';
 import { formatLocalTime } from './profile-times.ts';
 import { StatusSummary } from './status-summary.tsx';
 import { getLocale } from '@parley/react/internal/i18n/strings.ts';
@@ -144,9 +150,12 @@ function OwnActions(): ReactNode {
 function ContactActions({ user, onClose }: { user: User; onClose: () => void }): ReactNode {
   const client = useClient();
   const calls = useContext(CallContext);
-  const isGuest = useMe().kind === 'guest';
+  const involvesGuest = useInvolvesGuest(user.userId);
   const isBlocked = useStore(client.people.contacts).get(user.userId) === 'blocked';
-  if (isGuest || (user.kind !== 'person' && user.kind !== 'bot')) return null;
+  if (user.kind === 'deleted' || user.kind === 'service') return null;
+  // Other users find these actions in the details of their DM.
+  if (involvesGuest) return <UserActions userId={user.userId} name={getDisplayName(user)} />;
+  if (user.kind !== 'person' && user.kind !== 'bot') return null;
   const open = (): string => {
     const { id } = client.direct(user.userId);
     onClose();

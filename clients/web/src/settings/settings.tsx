@@ -26,6 +26,7 @@ import { Password } from './password.tsx';
 import { Sessions } from './sessions.tsx';
 import { SignOut } from './sign-out.tsx';
 import { chooseTheme, readTheme, THEMES } from './theme.ts';
+import { LegalLinks } from '../workspace/legal-links.tsx';
 import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 
 export interface SettingsProps {
@@ -107,6 +108,7 @@ export function Settings(props: SettingsProps): ReactNode {
               </button>
             </div>
             <SignOut isGuest={isGuest} signOut={props.signOut} />
+            <LegalLinks />
           </>
         )}
       </div>

@@ -6,6 +6,8 @@ export interface Workspace {
   readonly name?: string;
   readonly logoUrl?: string;
   readonly isTeam?: boolean;
+  readonly termsUrl?: string;
+  readonly privacyUrl?: string;
 }
 
 const KEY = 'parley.workspace';

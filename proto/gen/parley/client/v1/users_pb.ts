@@ -1338,7 +1338,9 @@ export const UsersService: GenService<{
    * { "userId": "usr_bob", "state": "blocked", "updateTimeMs": 1797948135273 }
    * ```
    *
-   * Errors: `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 5,000 contacts).
+   * Guests can block and be blocked, but have no friends.
+   *
+   * Errors: `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 5,000 contacts, or 100 for a guest).
    *
    * @generated from rpc parley.client.v1.UsersService.SetContact
    */
@@ -1417,7 +1419,7 @@ export const ReportsService: GenService<{
    * `"shown": [{ "sequence": 6, "content": "eyJt…", "signature": "4fQx…" }]`. If the message was edited, add the `row`
    * of the latest edit.
    *
-   * Errors: `RATE_LIMITED` (more than 10 per hour), `MESSAGE_UNKNOWN`, `TARGET_DELETED`.
+   * Errors: `RATE_LIMITED` (more than 10 per hour, or per day for a guest), `MESSAGE_UNKNOWN`, `TARGET_DELETED`.
    *
    * @generated from rpc parley.client.v1.ReportsService.Create
    */

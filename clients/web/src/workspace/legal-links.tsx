@@ -1,0 +1,34 @@
+/** The operator's terms of service and privacy policy. */
+import type { ReactNode } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { useWorkspace } from './workspace.ts';
+
+/** Set `canJoin` on a page that can create an account or a guest. */
+export function LegalLinks({ canJoin }: { readonly canJoin?: boolean }): ReactNode {
+  const { termsUrl, privacyUrl } = useWorkspace();
+  return (
+    (termsUrl || privacyUrl) && (
+      <p className="gate-swap">
+        {canJoin && termsUrl && (
+          <>
+            {strings.termsConsent}
+            <br />
+          </>
+        )}
+        {renderLink(termsUrl, strings.termsOfService)}
+        {termsUrl && privacyUrl && ' · '}
+        {renderLink(privacyUrl, strings.privacyPolicy)}
+      </p>
+    )
+  );
+}
+
+function renderLink(url: string | undefined, text: string): ReactNode {
+  return (
+    url && (
+      <a href={url} target="_blank" rel="noreferrer">
+        {text}
+      </a>
+    )
+  );
+}
