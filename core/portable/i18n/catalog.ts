@@ -1,7 +1,7 @@
 /** Turns a catalog of ICU messages into strings and functions. docs/contribute/translating.md describes the format. */
 import { IntlMessageFormat } from 'intl-messageformat';
 import { RIGHT_TO_LEFT } from '../text/right-to-left.ts';
-import { getDirection, withLatinDigits } from './languages.ts';
+import { getDirection } from './languages.ts';
 
 interface Grammar {
   readonly you?: string;
@@ -44,7 +44,7 @@ export function compileCatalog(language: string, catalog: object, reader?: strin
     const [name, ...parameters] = parseKey(key);
     let message: IntlMessageFormat | undefined;
     const format = (...args: unknown[]): unknown => {
-      message ??= new IntlMessageFormat(value, withLatinDigits(language), undefined, {
+      message ??= new IntlMessageFormat(value, `${language}-u-nu-latn`, undefined, {
         ignoreTag: true,
       });
       const translate = (item: unknown): unknown =>

@@ -1,6 +1,6 @@
 /** Formats times with `Intl.DateTimeFormat`, because Hermes has no `Intl.RelativeTimeFormat`. */
 import { splitTimer } from '@parley/sdk/internal';
-import { withLatinDigits } from '@parley/sdk/portable/i18n/languages';
+import { withLatinDigits } from '@parley/sdk/portable/i18n/digits';
 import { strings } from '../i18n/strings.ts';
 
 const LOCALE = withLatinDigits();

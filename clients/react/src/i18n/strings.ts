@@ -1,6 +1,5 @@
 /** The UI strings in the page's language. */
 import { mergeStrings } from '@parley/sdk/portable/i18n/catalog';
-import { withLatinDigits } from '@parley/sdk/portable/i18n/languages';
 import type { Messages } from './messages.gen.ts';
 
 export type Strings = Messages;
@@ -27,7 +26,7 @@ export function setLanguage(
   locale: string | undefined,
   ...translations: unknown[]
 ): void {
-  Object.assign(page, { language, locale: withLatinDigits(locale) });
+  Object.assign(page, { language, locale });
   Object.assign(strings, translations.reduce(mergeStrings));
 }
 

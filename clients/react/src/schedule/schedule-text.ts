@@ -1,10 +1,11 @@
 /** Formats the times and errors of scheduled items. */
 import type { ScheduledItem } from '@parley/sdk';
-import { strings, getLocale } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
+import { getFormatLocale } from '../text/format-locale.ts';
 import { describeReason } from '../text/reason-text.ts';
 
 export function formatDueTime(timeMs: number): string {
-  return new Date(timeMs).toLocaleString(getLocale(), {
+  return new Date(timeMs).toLocaleString(getFormatLocale(), {
     weekday: 'short',
     month: 'short',
     day: 'numeric',

@@ -1,5 +1,6 @@
 /** Explains a rejection by a mute, spam protection, a channel restriction or an upload limit. */
-import { getLocale, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
+import { getFormatLocale } from './format-locale.ts';
 import { describeError, getMetadata, getReason } from './reason-text.ts';
 import { createTimeFormatter } from './times.ts';
 import { formatSize } from './file-size.ts';
@@ -27,7 +28,7 @@ export function describeLimitOrReason(error: unknown): string {
 }
 
 function formatTime(timeMs: number): string {
-  return createTimeFormatter(Date.now(), getLocale()).formatDateTime(timeMs);
+  return createTimeFormatter(Date.now(), getFormatLocale()).formatDateTime(timeMs);
 }
 
 function describeUploadLimit(error: unknown): string | undefined {

@@ -6,7 +6,7 @@ import { useStore } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
 import { Calendar } from './calendar.ts';
 import type { TimeFormatter } from './times.ts';
-import { getLocale } from '../i18n/strings.ts';
+import { getFormatLocale } from './format-locale.ts';
 
 const CHECK_INTERVAL_MS = 15_000;
 
@@ -20,7 +20,7 @@ export function useTimes(): TimeFormatter {
 }
 
 export function TimesProvider({ children }: { children: ReactNode }): ReactNode {
-  const calendar = useMemo(() => new Calendar(Date.now, getLocale()), []);
+  const calendar = useMemo(() => new Calendar(Date.now, getFormatLocale()), []);
   useEffect(() => {
     const check = (): void => calendar.refresh();
     const timer = setInterval(check, CHECK_INTERVAL_MS);

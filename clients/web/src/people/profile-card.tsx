@@ -30,7 +30,7 @@ import { ProfileContext } from '@parley/react/internal/people/profile-button.tsx
 import { UserActions } from '../info/user-actions.tsx';
 import { formatLocalTime } from './profile-times.ts';
 import { StatusSummary } from './status-summary.tsx';
-import { getLocale } from '@parley/react/internal/i18n/strings.ts';
+import { getFormatLocale } from '@parley/react/internal/text/format-locale.ts';
 import './people.css';
 
 interface ProfileCardProps {
@@ -114,7 +114,7 @@ function LocalTime({ timeZone }: { readonly timeZone: string }): ReactNode {
     const timer = setInterval(() => setNowMs(Date.now()), CLOCK_INTERVAL_MS);
     return () => clearInterval(timer);
   }, []);
-  const locale = getLocale();
+  const locale = getFormatLocale();
   const time = formatLocalTime(nowMs, timeZone, locale);
   return (
     time && (

@@ -1,5 +1,5 @@
 /** Classifies files, and formats their sizes and durations. */
-import { withLatinDigits } from '../../../../../core/portable/i18n/languages.ts';
+import { withLatinDigits } from '../../../../../core/portable/i18n/digits.ts';
 import type { Attachment } from '../../protocol/contract.ts';
 
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { compileCatalog } from './catalog.ts';
-import { withLatinDigits } from './languages.ts';
+import { withLatinDigits } from './digits.ts';
 
 describe('digits', () => {
   it('are Latin in the times and counts of Egyptian Arabic', () => {
