@@ -1,9 +1,8 @@
 /** Builds the notification content for a message, showing only as much as the device's owner allows. */
-import { prefixSender } from '../../core/portable/i18n/catalog.ts';
 import { encodeId, decodeUuid } from '../../core/ids.ts';
 import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../core/portable/text/text-cleanup.ts';
-import { markDirection } from '../../core/portable/text/text-direction.ts';
+import { markDirection, prefixSender } from '../../core/portable/text/text-direction.ts';
 import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';

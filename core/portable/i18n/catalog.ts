@@ -107,15 +107,6 @@ export function canReorder(text: string, language: string): boolean {
   return getDirection(language) === 'rtl' || RIGHT_TO_LEFT.test(text);
 }
 
-/** Returns "Sender: text" as plain text that takes its direction from the text, not from the name. */
-export function prefixSender(sender: string, text: string): string {
-  if (!RIGHT_TO_LEFT.test(sender + text)) return `${sender}: ${text}`;
-  // HTML's `dir="auto"` does not skip isolated text when it looks for the first letter.
-  const first = /[\p{L}\u200e\u200f]/u.exec(text)?.[0];
-  const mark = first === undefined ? '' : RIGHT_TO_LEFT.test(first) ? '\u200f' : '\u200e';
-  return `${mark}\u2068${sender}\u2069: ${text}`;
-}
-
 /** Fills the gaps of `override` from `base`. */
 export function mergeStrings(base: unknown, override: unknown): unknown {
   if (!isGroup(base) || !isGroup(override)) return override ?? base;

@@ -56,3 +56,11 @@ export function getDirectionMark(line: string): string {
 export function markDirection(text: string): string {
   return text.replace(/.+/g, (line) => getDirectionMark(line) + line);
 }
+
+/** Returns "Sender: text" as plain text that takes its direction from the text, not from the name. */
+export function prefixSender(sender: string, text: string): string {
+  if (!RIGHT_TO_LEFT.test(sender + text)) return `${sender}: ${text}`;
+  // HTML's `dir="auto"` does not skip isolated text when it looks for the first letter.
+  const mark = { ltr: '\u200e', rtl: '\u200f', auto: '' }[findMajorityDirection(text, 'auto')];
+  return `${mark}\u2068${sender}\u2069: ${text}`;
+}

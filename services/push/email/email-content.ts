@@ -1,9 +1,8 @@
 /** Builds a plain-text email. Users' text never starts a line, so it cannot imitate a header, a link or the footer. */
-import { prefixSender } from '../../../core/portable/i18n/catalog.ts';
 import { summarizeMessage } from '../../../core/portable/messages/message-summary.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
-import { markDirection } from '../../../core/portable/text/text-direction.ts';
+import { markDirection, prefixSender } from '../../../core/portable/text/text-direction.ts';
 import { isThreadOnly } from '../../../core/portable/messages/thread-only.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';

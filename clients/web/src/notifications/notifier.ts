@@ -12,13 +12,12 @@ import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attent
 import { formatConversationLink } from '@parley/sdk/portable/messages/conversation-link';
 import { openConversation, useRoute } from '../navigation/route.ts';
 import { getTitle } from '@parley/react/internal/names/use-title.ts';
-import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getRowSummary } from '@parley/react/internal/timeline/row-text.ts';
-import { markDirection } from '@parley/sdk/portable/text/text-direction';
+import { markDirection, prefixSender } from '@parley/sdk/portable/text/text-direction';
 import { waitForWorker } from '../worker/activation.ts';
 import { setCurrentNotifications, useNotifications } from '../unread/current-notifications.ts';
 import { loadReminderText } from './reminder-text.ts';

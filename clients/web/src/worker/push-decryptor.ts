@@ -1,9 +1,8 @@
 /** Writes the notification for an encrypted message. It includes the MLS library, so it is built as a separate script. */
-import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
 import { summarizeMessage, type User } from '@parley/sdk';
 import { decryptPush } from '@parley/sdk/e2ee';
 import { indexedDbStore } from '@parley/sdk/indexeddb';
-import { markDirection } from '@parley/sdk/portable/text/text-direction';
+import { markDirection, prefixSender } from '@parley/sdk/portable/text/text-direction';
 import type { DecryptorScope } from './decryption-state.ts';
 
 (globalThis as DecryptorScope).describePush = async (push, { userId, labels }) => {
