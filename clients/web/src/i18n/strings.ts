@@ -7,7 +7,7 @@ import { MESSAGE_COUNT, type Messages } from './messages.gen.ts';
 
 export type Strings = shared.Strings & Messages;
 
-const KEY = 'parley.language';
+export const LANGUAGE_KEY = 'parley.language';
 
 /** The active strings. The language is fixed from the first render until the page reloads. */
 export const strings = shared.strings as Strings;
@@ -15,19 +15,12 @@ export const strings = shared.strings as Strings;
 /** Returns the language chosen on this device, or undefined to use the browser's language. */
 export function getChosenLanguage(): string | undefined {
   try {
-    const kept = localStorage.getItem(KEY);
+    const kept = localStorage.getItem(LANGUAGE_KEY);
     return kept !== null && kept in LANGUAGES ? kept : undefined;
   } catch {
     // The browser blocks storage.
     return undefined;
   }
-}
-
-/** Switches the UI to another language. This reloads the page, because nearly every string changes. */
-export function chooseLanguage(language: string | undefined): void {
-  if (language === undefined) localStorage.removeItem(KEY);
-  else localStorage.setItem(KEY, language);
-  location.reload();
 }
 
 /** Call this before rendering anything. */

@@ -12,7 +12,7 @@ import { EmojiPage } from '@parley/react/internal/emoji/emoji-sheet.tsx';
 import { EncryptionPage } from '../encryption/encryption-page.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { NotificationsPage } from '../notifications/settings-page.tsx';
-import { getChosenLanguage, chooseLanguage, strings } from '../i18n/strings.ts';
+import { getChosenLanguage, LANGUAGE_KEY, strings } from '../i18n/strings.ts';
 import { DeleteAccount } from './delete-account.tsx';
 import { TwoFactorPage } from './two-factor.tsx';
 import { DataExport } from './data-export.tsx';
@@ -224,4 +224,11 @@ function Language(): ReactNode {
       </select>
     </div>
   );
+}
+
+/** Switches the UI to another language. This reloads the page, because nearly every string changes. */
+function chooseLanguage(language: string | undefined): void {
+  if (language === undefined) localStorage.removeItem(LANGUAGE_KEY);
+  else localStorage.setItem(LANGUAGE_KEY, language);
+  location.reload();
 }

@@ -9,12 +9,7 @@ export function LegalLinks({ canJoin }: { readonly canJoin?: boolean }): ReactNo
   return (
     (termsUrl || privacyUrl) && (
       <p className="gate-swap">
-        {canJoin && termsUrl && (
-          <>
-            {strings.termsConsent}
-            <br />
-          </>
-        )}
+        {canJoin && termsUrl && `${strings.termsConsent} `}
         {renderLink(termsUrl, strings.termsOfService)}
         {termsUrl && privacyUrl && ' · '}
         {renderLink(privacyUrl, strings.privacyPolicy)}
