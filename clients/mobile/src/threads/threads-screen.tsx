@@ -1,7 +1,6 @@
 /** The threads that the user follows, most recently active first. */
 import { type FollowedThread, followedThreads } from '@parley/sdk';
-import { prefixSender } from '@parley/sdk/portable/i18n/catalog';
-import { markDirection } from '@parley/sdk/portable/text/text-direction';
+import { markDirection, prefixSender } from '@parley/sdk/portable/text/text-direction';
 import { useClient, useConnection, useInfo, useMe, useStore } from '@parley/sdk/react';
 import { FlatList, Pressable, StyleSheet, View } from 'react-native';
 import { Avatar, useName } from '../account/avatar.tsx';

@@ -70,7 +70,7 @@ export function InvitePage(props: InvitePageProps): ReactNode {
       {heading}
       <GuestForm {...props} />
       {guestSwitch}
-      <LegalLinks canJoin />
+      <LegalLinks />
     </Card>
   );
 }

@@ -67,7 +67,7 @@ function SsoSignIn(props: SignInProps): ReactNode {
           <Heading {...props} isNew={false} />
           <SsoButton {...props} isAlone />
           {props.footer}
-          <LegalLinks canJoin />
+          <LegalLinks />
         </div>
       </div>
     </main>
@@ -182,7 +182,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             onSwitch={swap}
           />
           {props.footer}
-          <LegalLinks canJoin={isNew || terms.provider !== undefined} />
+          <LegalLinks />
         </form>
       </div>
     </main>

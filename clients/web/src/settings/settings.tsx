@@ -108,7 +108,7 @@ export function Settings(props: SettingsProps): ReactNode {
               </button>
             </div>
             <SignOut isGuest={isGuest} signOut={props.signOut} />
-            <LegalLinks />
+            <LegalLinks isSignedIn />
           </>
         )}
       </div>

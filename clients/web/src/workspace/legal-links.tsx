@@ -3,15 +3,13 @@ import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useWorkspace } from './workspace.ts';
 
-/** Set `canJoin` on a page that can create an account or a guest. */
-export function LegalLinks({ canJoin }: { readonly canJoin?: boolean }): ReactNode {
+export function LegalLinks({ isSignedIn }: { readonly isSignedIn?: boolean }): ReactNode {
   const { termsUrl, privacyUrl } = useWorkspace();
   return (
     (termsUrl || privacyUrl) && (
-      <p className="gate-swap">
-        {canJoin && termsUrl && `${strings.termsConsent} `}
+      <p className="gate-swap legal">
+        {!isSignedIn && termsUrl && strings.termsConsent}
         {renderLink(termsUrl, strings.termsOfService)}
-        {termsUrl && privacyUrl && ' · '}
         {renderLink(privacyUrl, strings.privacyPolicy)}
       </p>
     )
