@@ -10,7 +10,7 @@ import { RestUser } from '../harness/users/rest-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { RunningServer } from './running-server.ts';
-import { getComposer, pageErrors } from './user-actions.ts';
+import { getComposer, openSignUp, pageErrors } from './user-actions.ts';
 
 const LINKS = {
   'Terms of service': 'https://example.org/terms',
@@ -46,6 +46,9 @@ describe('a guest in the browser', () => {
   }
 
   it('sees the terms and the privacy policy before joining, and in the settings', async () => {
+    await page.goto('/');
+    await openSignUp(page);
+    await page.getByText(CONSENT).waitFor();
     const { code } = await host.request('POST', `${group}/invites`, {});
     await page.goto(`/join/${String(code)}`);
     await click('Join as a guest');

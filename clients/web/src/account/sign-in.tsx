@@ -17,6 +17,7 @@ import { type SignInValues, validateForm, type FormError, toFormError } from './
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { describeError } from '@parley/react/internal/text/reason-text.ts';
+import { LegalLinks } from '../workspace/legal-links.tsx';
 import { useWorkspace } from '../workspace/workspace.ts';
 import { getPlatform, isAppInstalled } from './install-offer.ts';
 import { SignInAlternatives } from './sign-in-alternatives.tsx';
@@ -66,6 +67,7 @@ function SsoSignIn(props: SignInProps): ReactNode {
           <Heading {...props} isNew={false} />
           <SsoButton {...props} isAlone />
           {props.footer}
+          <LegalLinks />
         </div>
       </div>
     </main>
@@ -180,6 +182,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             onSwitch={swap}
           />
           {props.footer}
+          <LegalLinks />
         </form>
       </div>
     </main>
