@@ -337,8 +337,8 @@ function toReport(report: ReportRecord, acts: readonly ReportAction[] = []): Fie
 
 function credentialHandlers({ administration }: AdminServiceOptions) {
   return {
-    createInvite: async ({ uses, ttlMs }, creatorId) =>
-      (await administration()).createInvite(uses, { ttlMs, creatorId }),
+    createInvite: async ({ uses, ttlMs, groupCode }, creatorId) =>
+      (await administration()).createInvite(uses, { ttlMs, creatorId, groupCode }),
     listInvites: async (request) => {
       const { items, hasMore } = await (await administration()).listInvites(request);
       return { invites: items, hasMore };

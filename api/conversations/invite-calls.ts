@@ -173,6 +173,23 @@ export function* previewInvite(
   return { response: { name, memberCount, pictureUrl, encrypted, accountsOnly }, replayed: false };
 }
 
+/** Returns the state of an invitation that a sign-up code depends on. Only a server admin can create such a code. */
+export function* checkGroupInvite(
+  code: string,
+  nowMs: number,
+): Routine<'valid' | 'used' | 'expired' | 'invalid'> {
+  const { conversation, secret } = parseInviteCode(code);
+  try {
+    const found = yield* readInvite(conversation, { secret }, true);
+    if (found.closed || found.application !== BUILT_IN) return 'invalid';
+    if (found.expireTimeMs > 0 && found.expireTimeMs <= nowMs) return 'expired';
+    return found.usedUp ? 'used' : 'valid';
+  } catch (error) {
+    if (error instanceof ParleyError && error.reason === 'INVITE_UNKNOWN') return 'invalid';
+    throw error;
+  }
+}
+
 /** If the picture is unavailable, show the page without it. */
 function* getImageUrl(mediaId: string): Routine<string> {
   try {
@@ -275,20 +292,29 @@ function* tryFindInvite(
   }
 }
 
+function readInvite(
+  conversation: Uint8Array,
+  by: InviteSelector,
+  creatorIsServerAdmin: boolean,
+): Routine<Plain<InviteAnswer>> {
+  return query({
+    method: 'Link.Invite',
+    key: conversation,
+    caller: ANONYMOUS,
+    request: { conversationId: encodeId('cnv', conversation), ...by, creatorIsServerAdmin },
+  });
+}
+
 function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<FoundInvite> {
-  const read = (creatorIsServerAdmin: boolean): Routine<Plain<InviteAnswer>> =>
-    query({
-      method: 'Link.Invite',
-      key: conversation,
-      caller: ANONYMOUS,
-      request: { conversationId: encodeId('cnv', conversation), ...by, creatorIsServerAdmin },
-    });
-  const found = yield* read(false);
+  const found = yield* readInvite(conversation, by, false);
   const isByServerAdmin =
     found.channel &&
     'secret' in by &&
     (yield* hasServerAdminRights(conversation, encodeId('usr', found.creator)));
-  return { ...(isByServerAdmin && found.usedUp ? yield* read(true) : found), isByServerAdmin };
+  return {
+    ...(isByServerAdmin && found.usedUp ? yield* readInvite(conversation, by, true) : found),
+    isByServerAdmin,
+  };
 }
 
 function parseInviteCode(code: string): {

@@ -72,6 +72,7 @@ import {
   loadMailer,
   loadOidcProvider,
 } from '../../services/accounts/access/sign-in-adapters.ts';
+import { queryGroupInviteState } from './group-invite-state.ts';
 import { readNodeShare } from '../../platform/config/node-share.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 import type { StandbyReads } from '../../platform/database/standby-reads.ts';
@@ -186,6 +187,7 @@ export async function startAccounts(
       appJwts: createJwtVerifiers(options, stopping.signal),
       supportsProviderLocks: () => options.areNodesUpgraded(FEATURE_LEVEL.providerChecks),
       supportsAppUsers: () => options.areNodesUpgraded(FEATURE_LEVEL.hardening),
+      getGroupInviteState: (code) => queryGroupInviteState(options, code),
       syncGroups,
     });
     const checked = { stores, syncGroups, accounts: identity.providerAccounts };
@@ -193,9 +195,7 @@ export async function startAccounts(
     maintenance = [createCleanupJob(opened, identity, options), createWalkJob(opened, options)];
     for (const job of maintenance) job.start();
     const administration = new Administration({
-      stores,
-      passwords,
-      clock: options.clock,
+      ...{ stores, passwords, clock: options.clock },
       onRevoked: options.onRevoked ?? ((): void => undefined),
       onTokenRevoked: options.onTokenRevoked,
       clearFailures: (userId) => identity.clearFailures(userId),

@@ -36,10 +36,10 @@ const FLAGS = [
 ];
 
 /** Launches Chromium with as few processes as possible, which cuts a test's CPU time by a fifth. */
-export function openBrowser(): Promise<Browser> {
+export function openBrowser(flags: readonly string[] = []): Promise<Browser> {
   return launch(
     ['SpareRendererForSitePerProcess'],
-    ['--in-process-gpu', '--enable-features=NetworkServiceInProcess2'],
+    ['--in-process-gpu', '--enable-features=NetworkServiceInProcess2', ...flags],
   );
 }
 

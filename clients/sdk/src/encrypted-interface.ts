@@ -7,6 +7,8 @@ export interface NewGroup {
   readonly name: string;
   readonly members: readonly UserId[];
   readonly encryption?: 'mls';
+  /** Determines the group's ID. Defaults to a random UUID. */
+  readonly requestId?: string;
 }
 
 export interface Encrypted {

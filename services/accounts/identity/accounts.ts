@@ -116,7 +116,10 @@ export class Accounts {
     // Do this after the retry check, so that a retried sign-up can sign in to the existing account even if its password
     // is a common one.
     rejectCommonPassword(password, { username });
-    const code = needs === 'invitation' ? requireInviteHash(request.inviteCode) : undefined;
+    const code =
+      needs === 'invitation'
+        ? await requireInviteHash(request.inviteCode, this.#options.newcomers)
+        : undefined;
     const passwordHash = await this.#options.passwords.hash(password);
     const given = { username, displayName, passwordHash };
     await this.#options.newcomers.admit(given, request, origin);
@@ -293,7 +296,10 @@ export class Accounts {
         ? notApprovedError(queued)
         : usernameTaken();
     }
-    const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
+    const code =
+      needs === 'invitation'
+        ? await requireInviteHash(inviteCode, this.#options.newcomers)
+        : undefined;
     const row = this.#buildSelfRegistered(account);
     const outcome = await this.#options.store.insertAccount(row, code);
     if (outcome !== 'made') throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();
@@ -496,13 +502,17 @@ export function createDummyHash(passwords: PasswordHasher): Promise<string> {
   return passwords.hash(randomBytes(24).toString('base64url'));
 }
 
-/** Throws SIGNUP_CLOSED if there is no code. */
-export function requireInviteHash(code: string | undefined): Uint8Array {
+/** Rejects with SIGNUP_CLOSED if there is no code, or if the code depends on a group invitation that has ended. */
+export async function requireInviteHash(
+  code: string | undefined,
+  policy: Pick<SignupPolicy, 'checkGroupInvite'>,
+): Promise<Uint8Array> {
   if (typeof code !== 'string' || code === '') throw inviteCodeRequired();
+  if ((await policy.checkGroupInvite(code)) !== 'valid') throw inviteCodeRequired();
   return hashInviteCode(code);
 }
 
-function inviteCodeRequired(): ParleyError {
+export function inviteCodeRequired(): ParleyError {
   return new ParleyError('SIGNUP_CLOSED', 'sign-up requires a valid invite code', {
     field: 'inviteCode',
   });

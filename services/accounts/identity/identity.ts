@@ -89,6 +89,7 @@ import { ProviderAccounts } from './sign-in/provider-accounts.ts';
 import type { SyncGroups, Provider } from './sign-in/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
 import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
+import type { GroupInvites } from './sign-in/signup-policy.ts';
 import { SigningKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
@@ -112,7 +113,7 @@ interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
   readonly erasedMs: number;
 }
 
-interface IdentityOptions extends SessionOutageOptions {
+interface IdentityOptions extends SessionOutageOptions, GroupInvites {
   readonly stores: PgStores;
   readonly passwords: PasswordHasher;
   readonly keyWrap: KeyWrap;

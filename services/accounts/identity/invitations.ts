@@ -13,6 +13,7 @@ import {
   type InviteTerms,
 } from './adapters/pg-invite-queue.ts';
 import type { PgStores } from './adapters/pg-stores.ts';
+import { appendGroupCode } from './group-signup-codes.ts';
 import { parseAddressList } from './sign-in/address-list.ts';
 import { getEmailTemplates, type InviteSender } from './sign-in/email-templates.ts';
 import { classifyMailError, trySend, type MailError, type Mailer } from './sign-in/email.ts';
@@ -159,7 +160,7 @@ export class Invitations {
   async #invite(to: string, request: MailRequest, sender: InviteSender): Promise<string> {
     const { stores, clock, publicUrl } = this.#options;
     const { creatorId, ttlMs = 0 } = request;
-    const code = generateSignupCode();
+    const code = appendGroupCode(generateSignupCode(), request.groupCode);
     const url = `${buildSignupLink(code, publicUrl)}&email=${encodeURIComponent(to)}`;
     const timeMs = clock.nowMs();
     const expiry = ttlMs === 0 ? undefined : new Date(timeMs + ttlMs);
@@ -188,7 +189,7 @@ export async function createSignupCode(
   if (!Number.isInteger(uses) || uses < 1 || uses > USES_MAX)
     throw fieldError('uses', `uses must be an integer from 1 to ${USES_MAX}`);
   checkTerms(terms);
-  const code = generateSignupCode();
+  const code = appendGroupCode(generateSignupCode(), terms.groupCode);
   const codeHash = hashInviteCode(code);
   await stores.inviteQueue.insert({ ...terms, codeHash, uses, timeMs: clock.nowMs() });
   return code;

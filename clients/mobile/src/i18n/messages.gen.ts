@@ -46,6 +46,7 @@ export type Messages = {
   turnedOnEncryption: (who: string) => string;
   unlock: string;
   lockedHere: string;
+  httpsSetup: string;
   close: string;
   back: string;
   there: {
@@ -380,6 +381,10 @@ export type Messages = {
   unlistedReader: string;
   encryptGroupNote: string;
   noKeysYet: (name: string) => string;
+  othersNeedHttps: string;
+  addNewPeopleTo: (name: string) => string;
+  allowSignup: string;
+  signupLinkNote: string;
   botInTheWay: (name: string) => string;
   pictureIsSeen: string;
   safetyNumber: string;

@@ -29,6 +29,7 @@ export type Messages = {
   turnedOnEncryption: (who: string) => string;
   unlock: string;
   lockedHere: string;
+  httpsSetup: string;
   close: string;
   back: string;
   there: {

@@ -36,6 +36,8 @@ export interface Host {
     conversation: Conversation,
     go: (sequence: number) => void,
   ) => (() => void) | undefined;
+  /** A page that explains how to set up HTTPS. */
+  readonly httpsGuideUrl?: string;
   readonly getMessageLink?: (id: string, sequence: number) => string;
   /** Lets the Back button close a dialog or panel. Returns a function to call when it has closed. */
   readonly addScreen?: (close: () => void) => () => void;

@@ -47,7 +47,7 @@ export class GroupCreator {
   /** Creates a group locally. It is created on the server as soon as there is a connection. */
   create(group: NewGroup): ConversationId {
     const me = this.#hooks.client.me();
-    const requestId = newUuid(this.#host);
+    const requestId = group.requestId ?? newUuid(this.#host);
     const conversationId = groupConversationId(me, requestId);
     const made: LocalGroup = {
       conversationId,

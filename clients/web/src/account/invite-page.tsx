@@ -10,6 +10,7 @@ import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
+import { InsecurePageNote } from './https-note.tsx';
 import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
 import { useInvitation } from './use-invitation.ts';
@@ -106,6 +107,7 @@ export function GroupPreview({ code, preview, isChannel }: GroupPreviewProps): R
       </h1>
       <p className="muted">{strings.invitedTo(preview.memberCount, isChannel)}</p>
       {preview.encrypted === true && <p className="muted">{strings.encrypted}</p>}
+      {preview.encrypted === true && <InsecurePageNote />}
     </div>
   );
 }

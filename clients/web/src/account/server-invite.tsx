@@ -3,12 +3,16 @@ import { formatSignupLink } from '@parley/sdk/internal';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
+import { useEncryptionDefault } from '../encryption/encryption-default.ts';
+import { HttpsNote, PlainHttpNote } from './https-note.tsx';
 import { useSignupPolicy } from './use-signup-policy.ts';
 
 const LOCALHOST = /^(localhost|.+\.localhost|127(\.\d+){3}|\[::1\])$/;
 
 interface ServerInviteProps {
   readonly isAdmin: boolean;
+  /** True if new users should join a group, which needs an invitation even if anyone can sign up. */
+  readonly hasGroup?: boolean;
   /** Shown to an admin if sign-up needs an invitation. */
   readonly renderInvitation: (canMail: boolean) => ReactNode;
   /** Replaces the copy button if anyone can sign up. */
@@ -17,13 +21,14 @@ interface ServerInviteProps {
 
 export function ServerInvite({
   isAdmin,
+  hasGroup = false,
   renderInvitation,
   renderLink,
 }: ServerInviteProps): ReactNode {
   const copy = useCopy();
   const policy = useSignupPolicy();
   if (policy === undefined) return <span className="button primary" aria-hidden="true" />;
-  if (policy.mode === 'invite')
+  if (policy.mode === 'invite' || (policy.mode === 'open' && isAdmin && hasGroup))
     return isAdmin ? (
       renderInvitation(policy.emails)
     ) : (
@@ -47,11 +52,19 @@ export function ServerInvite({
       <button type="button" className="button primary" onClick={() => copy(link)}>
         {strings.copyInvite}
       </button>
-      <LocalhostNote />
+      <AddressNote />
     </>
   );
 }
 
-export function LocalhostNote(): ReactNode {
-  return LOCALHOST.test(location.hostname) && <p className="note">{strings.thisComputerOnly}</p>;
+/** Explains why a link with this page's address may not work for its recipient. */
+export function AddressNote({
+  isEncrypted = false,
+}: {
+  readonly isEncrypted?: boolean;
+}): ReactNode {
+  const needsHttps = useEncryptionDefault() || isEncrypted;
+  if (!LOCALHOST.test(location.hostname)) return needsHttps && <PlainHttpNote />;
+  if (!needsHttps) return <p className="note">{strings.thisComputerOnly}</p>;
+  return <HttpsNote text={`${strings.localLinkOnly} ${strings.othersNeedHttps}`} />;
 }

@@ -10,6 +10,7 @@ import {
   getInvalidField,
   getReason,
 } from '@parley/react/internal/text/reason-text.ts';
+import { HttpsNote, PlainHttpNote } from './https-note.tsx';
 import { AuthForm } from './auth-form.tsx';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
@@ -231,12 +232,17 @@ function EncryptionField(): ReactNode {
     <div className="field">
       <SettingSwitch
         label={strings.setupEncrypt}
-        note={isSecureContext ? strings.setupEncryptNote : strings.setupEncryptNeedsHttps}
+        note={strings.setupEncryptNote}
         isOn={isOn}
         onChange={setOn}
       />
       <input type="hidden" name="encryptByDefault" value={isOn ? 'on' : 'off'} />
       {isOn && <p className="gate-notice">{strings.setupEncryptCosts}</p>}
+      {isSecureContext ? (
+        isOn && <PlainHttpNote />
+      ) : (
+        <HttpsNote text={strings.setupEncryptNeedsHttps} />
+      )}
     </div>
   );
 }

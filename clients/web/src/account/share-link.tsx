@@ -3,16 +3,18 @@ import type { ReactNode, Ref } from 'react';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { QrCode } from './qr-code.tsx';
-import { LocalhostNote } from './server-invite.tsx';
+import { AddressNote } from './server-invite.tsx';
 import './share-link.css';
 
 interface ShareLinkProps {
   readonly link: string;
   readonly note?: string;
+  /** True if the link also joins an encrypted group. */
+  readonly isEncrypted?: boolean;
   readonly copyRef?: Ref<HTMLButtonElement>;
 }
 
-export function ShareLink({ link, note, copyRef }: ShareLinkProps): ReactNode {
+export function ShareLink({ link, note, isEncrypted = false, copyRef }: ShareLinkProps): ReactNode {
   const copy = useCopy();
   const canShare = 'share' in navigator;
   const share = (): void =>
@@ -42,7 +44,7 @@ export function ShareLink({ link, note, copyRef }: ShareLinkProps): ReactNode {
           {strings.copyInvite}
         </button>
       </div>
-      <LocalhostNote />
+      <AddressNote isEncrypted={isEncrypted} />
     </div>
   );
 }

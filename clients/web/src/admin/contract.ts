@@ -2251,6 +2251,7 @@ type EndSessionsRequestInput = {
 type CreateInviteRequestInput = {
   readonly uses?: number | undefined;
   readonly ttlMs?: number | undefined;
+  readonly groupCode?: string | undefined;
 };
 
 type ListInvitesRequestInput = {
@@ -2763,6 +2764,7 @@ type MailInvitesRequestInput = {
   readonly allowPartial?: boolean | undefined;
   readonly queue?: boolean | undefined;
   readonly ttlMs?: number | undefined;
+  readonly groupCode?: string | undefined;
 };
 
 type ListSignupsRequestInput = {

@@ -1,4 +1,6 @@
 /** Queues sign-up links for typed or pasted addresses. Addresses that the server skipped stay in the field. */
+import type { Conversation } from '@parley/sdk';
+import { withGroupInvite } from '@parley/sdk/internal';
 import { type ReactNode, useId, useState } from 'react';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin } from './admin-client.ts';
@@ -8,7 +10,13 @@ import type { MailedInvite } from './contract.ts';
 
 const TTL_MS = 30 * 86_400_000;
 
-export function InviteByEmail({ onSent }: { onSent?: () => void }): ReactNode {
+interface InviteByEmailProps {
+  /** The group that the links also join. */
+  readonly group?: Conversation | undefined;
+  readonly onSent?: () => void;
+}
+
+export function InviteByEmail({ group, onSent }: InviteByEmailProps): ReactNode {
   const admin = useAdmin();
   const id = useId();
   const [text, setText] = useState('');
@@ -22,7 +30,13 @@ export function InviteByEmail({ onSent }: { onSent?: () => void }): ReactNode {
       ttlMs: TTL_MS,
     };
     setResults([]);
-    const { invites } = await admin.call('MailInvites', request);
+    // The server parses the addresses, so this is only an upper bound.
+    const uses = Math.max(1, text.split('@').length - 1);
+    const { invites } = await (group === undefined
+      ? admin.call('MailInvites', request)
+      : withGroupInvite(group, { uses, ttlMs: TTL_MS }, (groupCode) =>
+          admin.call('MailInvites', { ...request, groupCode }),
+        ));
     setResults(invites);
     setText(
       invites.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email])).join('\n'),

@@ -1,8 +1,9 @@
 /** Creates a sign-up link. The link then replaces the form, so that a second click cannot create another. */
+import type { Conversation } from '@parley/sdk';
 import { type ReactNode, useId, useRef, useState } from 'react';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
-import { formatSignupLink, parseJoinCode } from '@parley/sdk/internal';
+import { formatSignupLink, parseJoinCode, withGroupInvite } from '@parley/sdk/internal';
 import { ShareLink } from '../account/share-link.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AdminError, getErrorText, useAdmin } from './admin-client.ts';
@@ -20,10 +21,16 @@ const USES_MAX = 1_000_000;
 
 interface InviteByLinkProps {
   readonly hasGroupField?: boolean;
-  readonly onCreated?: () => void;
+  /** The group that the link also joins. */
+  readonly group?: Conversation | undefined;
+  readonly onCreated?: (() => void) | undefined;
 }
 
-export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkProps): ReactNode {
+export function InviteByLink({
+  hasGroupField = false,
+  group,
+  onCreated,
+}: InviteByLinkProps): ReactNode {
   const admin = useAdmin();
   const times = useTimes();
   const id = useId();
@@ -34,9 +41,18 @@ export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkP
   const { submit, isBusy, error } = useAction(getErrorText);
   const hasCreated = useRef(false);
   const create = async (): Promise<void> => {
-    const path = getLandingPath(groupLink.trim());
     const request = { uses: Number(uses), ttlMs: days * DAY_MS };
-    const { code = '', invite: { expireTimeMs } = {} } = await admin.call('CreateInvite', request);
+    const createSignup = async (groupCode: string | undefined) => ({
+      ...(await admin.call('CreateInvite', { ...request, ...(groupCode && { groupCode }) })),
+      path: groupCode === undefined ? '/' : `/join/${groupCode}`,
+    });
+    const {
+      code = '',
+      path,
+      invite: { expireTimeMs } = {},
+    } = await (group === undefined
+      ? createSignup(parseGroupLink(groupLink.trim()))
+      : withGroupInvite(group, request, createSignup));
     hasCreated.current = true;
     setCreated({
       link: formatSignupLink(location.origin + path, code),
@@ -50,7 +66,11 @@ export function InviteByLink({ hasGroupField = false, onCreated }: InviteByLinkP
   if (created !== undefined)
     return (
       <>
-        <ShareLink {...created} copyRef={focus} />
+        <ShareLink
+          {...created}
+          isEncrypted={group?.info.get().encrypted === true}
+          copyRef={focus}
+        />
         <p>
           <button type="button" className="link-button" onClick={() => setCreated(undefined)}>
             {adminStrings.anotherInvite}
@@ -113,9 +133,9 @@ function focus(button: HTMLElement | null): void {
 }
 
 /** With a group's invite link, a single link both creates the account and joins the group. */
-function getLandingPath(groupLink: string): string {
-  if (groupLink === '') return '/';
+function parseGroupLink(groupLink: string): string | undefined {
+  if (groupLink === '') return undefined;
   const code = parseJoinCode(groupLink.slice(groupLink.indexOf('/join/')));
   if (code === undefined) throw new AdminError('BAD_FIELD', adminStrings.badGroupLink);
-  return `/join/${code}`;
+  return code;
 }

@@ -1,4 +1,5 @@
 /** Connects the chat components to the web client's routes and screens. */
+import { HTTPS_GUIDE_PATH } from '@parley/sdk/internal';
 import { downscaler } from '@parley/react/internal/media/downscaler.ts';
 import { userDataStore } from '../user-data/loader.tsx';
 import type { Host } from '@parley/react/internal/ui/host.ts';
@@ -18,6 +19,7 @@ export const CHAT_HOST: Host = {
   openThread: openThreadPanel,
   watchLinks,
   getMessageLink,
+  httpsGuideUrl: HTTPS_GUIDE_PATH,
   userData: userDataStore,
   listsPinsIn: 'workspace',
   ForwardSheet,

@@ -3,6 +3,7 @@
  * Otherwise renders its children.
  */
 import { useClient, useInfo, useStore } from '@parley/sdk/react';
+import { HTTPS_GUIDE_PATH } from '@parley/sdk/internal';
 import { type ReactNode, useState } from 'react';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
@@ -48,8 +49,16 @@ function Prompt({ id, children }: { id: string; children: ReactNode }): ReactNod
   return (
     <div className="ask" role="group" aria-label={strings.encryption}>
       <p>
-        {strings.chatNotEncrypted} <span className="ask-more">{strings.encryptInDetails}</span>
+        {strings.chatNotEncrypted}{' '}
+        <span className="ask-more">
+          {isSecureContext ? strings.encryptInDetails : strings.pageNeedsHttps}
+        </span>
       </p>
+      {!isSecureContext && (
+        <a className="link-button" href={HTTPS_GUIDE_PATH} target="_blank" rel="noreferrer">
+          {strings.httpsSetup}
+        </a>
+      )}
       <button type="button" className="link-button" onClick={dismiss}>
         {strings.close}
       </button>

@@ -10,6 +10,7 @@ import { useHasFeature } from '@parley/sdk/internal';
 import { useIsReadOnly } from '@parley/react/internal/names/use-title.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getMetadata, getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { InsecurePageNote, PlainHttpNote } from '../account/https-note.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
@@ -27,6 +28,7 @@ export function EnableEncryption({ conversation }: { conversation: Conversation 
   if (!isOffered || !isOpen || isBot || (isGroup && !info.onServer)) return null;
   if (isGroup && info.role !== 'owner' && info.role !== 'admin')
     return <p className="note">{strings.adminsCanEncrypt}</p>;
+  if (!isSecureContext) return <InsecurePageNote />;
   if (phase === 'off') return <p className="note">{strings.browserCannotEncrypt}</p>;
   return <EnableButton conversation={conversation} isGroup={isGroup} />;
 }
@@ -109,8 +111,11 @@ function EnableError({
   if (reason === 'ENCRYPTION_MISMATCH' && member !== undefined)
     text = member.kind === 'guest' ? strings.removeGuestFirst(name) : strings.removeBotFirst(name);
   return (
-    <p className="error" role="alert">
-      {text}
-    </p>
+    <>
+      <p className="error" role="alert">
+        {text}
+      </p>
+      {reason === 'KEYS_EXHAUSTED' && <PlainHttpNote />}
+    </>
   );
 }

@@ -2,6 +2,7 @@
 import type { User } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { InsecurePageNote, PlainHttpNote } from '../account/https-note.tsx';
 import { strings } from '../i18n/strings.ts';
 import {
   useEncryption,
@@ -50,7 +51,10 @@ export function useEncryptChoice(picked: readonly User[], isGroup: boolean): Enc
         onChange={setOn}
       />
       {warning}
+      {missing !== undefined && <PlainHttpNote />}
     </>
-  ) : null;
+  ) : (
+    isGroup && isDefault && <InsecurePageNote />
+  );
   return { encrypted, inTheWay, field };
 }

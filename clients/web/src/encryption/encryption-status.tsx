@@ -18,7 +18,9 @@ export function EncryptionStatus({ conversation }: { conversation: Conversation 
   // The conversation does not have any messages yet and, as far as we know, nothing prevents it from being encrypted.
   const isOpen = !info.encrypted && !isKnownPlaintext(info, phase);
   // When encryption is turned off, this is the only reason that the client can detect.
-  const reason = info.plainBecause ?? (phase === 'off' ? 'server' : undefined);
+  const found = info.plainBecause ?? (phase === 'off' ? 'server' : undefined);
+  // Over plain HTTP, `EnableEncryption` names the cause.
+  const reason = isSecureContext ? found : undefined;
   const outcome = wouldStartPlaintext(info) ? strings.firstDecides : strings.serverReads;
   const other = info.peer === me ? undefined : info.peer;
   return (

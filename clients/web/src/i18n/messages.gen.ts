@@ -124,6 +124,10 @@ export type Messages = {
   unlistedReader: string;
   encryptGroupNote: string;
   noKeysYet: (name: string) => string;
+  othersNeedHttps: string;
+  addNewPeopleTo: (name: string) => string;
+  allowSignup: string;
+  signupLinkNote: string;
   botInTheWay: (name: string) => string;
   pictureIsSeen: string;
   safetyNumber: string;
@@ -574,6 +578,8 @@ export type Messages = {
   quietHarbour: string;
   quietHarbourMore: (hasUsers: boolean) => string;
   thisComputerOnly: string;
+  localLinkOnly: string;
+  pageNeedsHttps: string;
   hereAlready: string;
   endedInvite: {
     used: string;
@@ -821,6 +827,12 @@ export type Messages = {
     created: string;
     failed: string;
     skipped: string;
+    encrypted: string;
+  };
+  firstGroup: {
+    offer: string;
+    create: string;
+    creating: string;
   };
   threadsOffline: string;
   machineTranslated: (language: string) => string;

@@ -3,6 +3,7 @@ import type { Conversation, User } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { PlainHttpNote } from '../account/https-note.tsx';
 import { useMissingKeys } from '../encryption/use-missing-keys.ts';
 import { strings } from '../i18n/strings.ts';
 import type { ActionRunner } from './member-menu.tsx';
@@ -38,6 +39,7 @@ export function AddMembers(props: AddMembersProps): ReactNode {
     >
       <div className="sheet-body">
         <UserPicker picked={picked} onChange={setPicked} without={props.without} onDone={add} />
+        {inTheWay !== undefined && <PlainHttpNote />}
       </div>
     </Sheet>
   );

@@ -2,6 +2,8 @@
 import type { Conversation, Invitation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
+import { AddressNote } from '../account/server-invite.tsx';
+import { InvitePanel } from '../admin/lazy-invite-panel.ts';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
@@ -10,7 +12,7 @@ import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason } from '@parley/react/internal/text/reason-text.ts';
-import { canManage, useHasFeature } from '@parley/sdk/internal';
+import { canManage, useFamilyGroup, useHasFeature } from '@parley/sdk/internal';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
@@ -40,6 +42,7 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
     hasFeature('guests') && !info.encrypted && (!info.channel || canManage(info, me));
   const [wantsGuests, setWantsGuests] = useState(false);
   const accountsOnly = !(canAllowGuests && wantsGuests);
+  const [createsAccounts, signupSwitch] = useSignupChoice(conversation);
   const request = useRequest(useCallback(() => conversation.invites.list(), [conversation]));
   const { value: links, update: setLinks } = request;
   const { run, submit, setError, error: problem = request.errorText } = useAction();
@@ -69,27 +72,33 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
   return (
     <Sheet title={strings.inviteByLink} close={onClose}>
       <div className="sheet-body" aria-busy={links === undefined && problem === undefined}>
-        <form className="section" onSubmit={make}>
-          <SelectField name="uses" label={strings.linkFor} choices={strings.linkUses} />
-          <SelectField
-            name="time"
-            label={strings.linkUntil}
-            choices={strings.linkTimes}
-            chosen="week"
-          />
-          {canAllowGuests && (
-            <SettingSwitch
-              label={strings.allowGuests}
-              note={strings.guestsRead[info.settings.history === 'all' ? 'all' : 'new']}
-              isOn={wantsGuests}
-              onChange={setWantsGuests}
+        {signupSwitch}
+        {createsAccounts ? (
+          <InvitePanel canMail={false} group={conversation} onCreated={request.reload} />
+        ) : (
+          <form className="section" onSubmit={make}>
+            <SelectField name="uses" label={strings.linkFor} choices={strings.linkUses} />
+            <SelectField
+              name="time"
+              label={strings.linkUntil}
+              choices={strings.linkTimes}
+              chosen="week"
             />
-          )}
-          <button type="submit" className="button primary" data-focus>
-            {strings.makeLink}
-          </button>
-          {accountsOnly && <SignupNote />}
-        </form>
+            {canAllowGuests && (
+              <SettingSwitch
+                label={strings.allowGuests}
+                note={strings.guestsRead[info.settings.history === 'all' ? 'all' : 'new']}
+                isOn={wantsGuests}
+                onChange={setWantsGuests}
+              />
+            )}
+            <button type="submit" className="button primary" data-focus>
+              {strings.makeLink}
+            </button>
+            {accountsOnly && <SignupNote />}
+            {info.encrypted && <AddressNote isEncrypted />}
+          </form>
+        )}
         <ErrorMessage text={problem} />
         {links !== undefined && links.length > 0 && (
           <section className="section" aria-label={strings.links}>
@@ -104,6 +113,26 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
       </div>
     </Sheet>
   );
+}
+
+/** On an invite-only server, an admin's link can also create accounts. The family's first group does so by default. */
+function useSignupChoice({ id }: Conversation): readonly [isOn: boolean, field: ReactNode] {
+  const isAdmin = useMe().role === 'admin';
+  const mode = useSignupPolicy()?.mode;
+  const isDefault = useFamilyGroup()?.id === id;
+  const [isOn = isDefault, setOn] = useState<boolean>();
+  if (!isAdmin || mode !== 'invite') return [false, null];
+  const note = isOn ? { note: strings.signupLinkNote } : {};
+  return [
+    isOn,
+    <SettingSwitch
+      key="signup"
+      label={strings.allowSignup}
+      {...note}
+      isOn={isOn}
+      onChange={setOn}
+    />,
+  ];
 }
 
 function SignupNote(): ReactNode {

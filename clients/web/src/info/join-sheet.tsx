@@ -10,6 +10,7 @@ import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 
 export interface JoinSheetProps {
@@ -25,7 +26,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   const client = useClient();
   const isChannel = useLayout() === 'workspace';
   const [invitation, setInvitation] = useState(code);
-  const { run, error: rejection, setError: setRejection } = useAction();
+  const { run, error: rejection, setError: setRejection } = useAction(describeJoinError);
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
   const problem = rejection ?? found.error;
   useOpenIfMember(code, (group) => {
@@ -86,6 +87,12 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
       </div>
     </Sheet>
   );
+}
+
+/** Over plain HTTP, the account that lacks keys is the user's own. */
+function describeJoinError(error: unknown): string {
+  const needsHttps = !isSecureContext && getReason(error) === 'KEYS_EXHAUSTED';
+  return needsHttps ? strings.browserCannotEncrypt : describeError(error);
 }
 
 /** A user who signed in on the group's invite page has already agreed to join. */

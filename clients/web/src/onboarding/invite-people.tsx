@@ -1,17 +1,16 @@
 /** The "Invite people" row and its dialog. */
+import type { Conversation } from '@parley/sdk';
+import { useFamilyGroup } from '@parley/sdk/internal';
+import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ServerInvite } from '../account/server-invite.tsx';
 import { ShareLink } from '../account/share-link.tsx';
-
-const InvitePanel = lazyScreen(async () => {
-  const panel = await import('../admin/invite-panel.tsx');
-  await panel.loadAdminStrings();
-  return panel.InvitePanel;
-});
+import { InvitePanel } from '../admin/lazy-invite-panel.ts';
+import { FirstGroupOffer } from './first-group.tsx';
 
 export function InvitePeople({ isAdmin }: { readonly isAdmin: boolean }): ReactNode {
   const [isOpen, setOpen] = useState(false);
@@ -39,11 +38,40 @@ export function InviteSheet(props: { isAdmin: boolean; close: () => void }): Rea
 }
 
 export function InviteOptions({ isAdmin }: { readonly isAdmin: boolean }): ReactNode {
+  const group = useFamilyGroup();
   return (
-    <ServerInvite
-      isAdmin={isAdmin}
-      renderInvitation={(canMail) => <InvitePanel canMail={canMail} />}
-      renderLink={(link) => <ShareLink link={link} />}
-    />
+    <>
+      {isAdmin && group === undefined && <FirstGroupOffer />}
+      <ServerInvite
+        isAdmin={isAdmin}
+        hasGroup={group !== undefined}
+        renderInvitation={(canMail) =>
+          group ? <GroupInvitePanel {...{ group, canMail }} /> : <InvitePanel canMail={canMail} />
+        }
+        renderLink={(link) => <ShareLink link={link} />}
+      />
+    </>
+  );
+}
+
+function GroupInvitePanel({
+  group,
+  canMail,
+}: {
+  group: Conversation;
+  canMail: boolean;
+}): ReactNode {
+  const [joinsGroup, setJoinsGroup] = useState(true);
+  const label = strings.addNewPeopleTo(useInfo(group).name || strings.group);
+  return (
+    <>
+      <SettingSwitch label={label} isOn={joinsGroup} onChange={setJoinsGroup} />
+      {/* The key removes a link that was created with the other choice. */}
+      <InvitePanel
+        key={String(joinsGroup)}
+        canMail={canMail}
+        group={joinsGroup ? group : undefined}
+      />
+    </>
   );
 }

@@ -11,7 +11,7 @@ export interface Workspace {
 }
 
 const KEY = 'parley.workspace';
-/** The storage key for the ID of a new admin whose default channel has not been created yet. */
+/** The storage key for the ID of a new admin whose first chat has not been created yet. */
 export const SETUP_KEY = 'parley.setup';
 
 export function useWorkspace(): Workspace {

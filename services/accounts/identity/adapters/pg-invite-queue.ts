@@ -15,6 +15,8 @@ export interface InviteTerms {
   readonly creatorId?: UserId | undefined;
   /** By default, and with 0, the link does not expire. */
   readonly ttlMs?: number;
+  /** The group invitation that the link depends on. It becomes part of the code, and is not stored separately. */
+  readonly groupCode?: string;
 }
 
 interface NewInvite extends InviteTerms {

@@ -8,6 +8,7 @@ import type { UserId } from '../../../../core/ids.ts';
 import { truncate } from '../../../../core/portable/text/text-cleanup.ts';
 import {
   assertNotSuspended,
+  inviteCodeRequired,
   requireInviteHash,
   buildAccountRow,
   signupClosed,
@@ -50,7 +51,7 @@ interface ProviderAccountsOptions {
   readonly links: PgProviderLinks;
   readonly roles: Pick<PgAdministration, 'setRole'>;
   readonly approvals: Pick<ApprovalQueue, 'add'>;
-  readonly policy: Pick<SignupPolicy, 'admitVerifiedEmail'>;
+  readonly policy: Pick<SignupPolicy, 'admitVerifiedEmail' | 'checkGroupInvite'>;
   readonly clock: Clock;
   /** Called when a user's role changes. */
   readonly onRoleChanged: (userId: UserId, role: UserRole) => void;
@@ -241,7 +242,10 @@ export class ProviderAccounts {
     const needs = getRequirement(this.#options.rules, inviteCode);
     if (needs === 'email' && !isEmail(email)) throw emailRequiredError();
     this.#options.policy.admitVerifiedEmail(email, inviteCode);
-    const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
+    const code =
+      needs === 'invitation'
+        ? await requireInviteHash(inviteCode, this.#options.policy)
+        : undefined;
     const { accounts, clock } = this.#options;
     const displayName = sanitizeDisplayName(user.displayName);
     const stem = deriveUsername(user);
@@ -269,7 +273,7 @@ export class ProviderAccounts {
       // The same user may have signed in concurrently on another device.
       const meanwhile = await this.#findLinked(user);
       if (meanwhile !== undefined) return meanwhile;
-      if (outcome === 'no_code') requireInviteHash('');
+      if (outcome === 'no_code') throw inviteCodeRequired();
     }
     throw new ParleyError('USERNAME_TAKEN', `the username ${stem} and all its variants are taken`);
   }

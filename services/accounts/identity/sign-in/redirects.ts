@@ -1,5 +1,6 @@
 /** The allowed redirect targets: this server's own pages, and those of clients that the operator has approved. */
 import { type ParleyError, fieldError } from '../../../../core/errors.ts';
+import { readGroupCode } from '../group-signup-codes.ts';
 
 export interface RedirectRules {
   /** The URL at which users reach this server. If empty, the server is assumed to be reachable only on this machine. */
@@ -50,5 +51,7 @@ function badReturnUrlError(message: string): ParleyError {
 
 /** Returns the URL of the sign-up page for this code. `site` is the address that users open. */
 export function buildSignupLink(code: string, site: string): string {
-  return new URL(`/?invite=${encodeURIComponent(code)}`, site).href;
+  const groupCode = readGroupCode(code);
+  const path = groupCode === undefined ? '/' : `/join/${groupCode}`;
+  return new URL(`${path}?invite=${encodeURIComponent(code)}`, site).href;
 }

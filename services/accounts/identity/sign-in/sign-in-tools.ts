@@ -6,7 +6,7 @@ import type { LoginThrottle } from '../login-throttle.ts';
 import { ApprovalQueue } from './approval-queue.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';
-import { SignupPolicy, type SignupRules } from './signup-policy.ts';
+import { SignupPolicy, type GroupInvites, type SignupRules } from './signup-policy.ts';
 import type { RedirectRules } from './redirects.ts';
 import { Passkeys } from './passkeys.ts';
 import { TwoFactorService, type FactorRules } from './two-factor.ts';
@@ -26,7 +26,7 @@ export interface SignInTools {
   readonly host: string;
 }
 
-interface SignInToolsOptions {
+interface SignInToolsOptions extends GroupInvites {
   readonly stores: Pick<PgStores, 'signIn' | 'factors' | 'signupRequests'>;
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
@@ -37,11 +37,11 @@ interface SignInToolsOptions {
 }
 
 export function createSignInTools(options: SignInToolsOptions): SignInTools {
-  const { stores, clock, throttle, mailer, background, rules } = options;
+  const { stores, clock, throttle, mailer, background, rules, getGroupInviteState } = options;
   const host = rules.publicUrl === '' ? 'Parley' : new URL(rules.publicUrl).host;
   const steps = new Steps(stores.signIn, clock);
   const codes = new EmailCodes({ steps, mailer, clock, host });
-  const newcomers = new SignupPolicy({ codes, clock, rules });
+  const newcomers = new SignupPolicy({ codes, clock, rules, getGroupInviteState });
   const approvals = new ApprovalQueue({ ...options, store: stores.signupRequests });
   const passkeys = new Passkeys(rules);
   const store = stores.factors;

@@ -112,7 +112,8 @@ export class SignIn {
     if (userId !== undefined)
       return stores.inviteQueue.getState(hashClaimCode(userId, inviteCode), userId);
     if (rules.signup === 'closed') return 'invalid';
-    return stores.inviteQueue.getState(hashInviteCode(inviteCode));
+    const state = await stores.inviteQueue.getState(hashInviteCode(inviteCode));
+    return state === 'valid' ? this.#options.newcomers.checkGroupInvite(inviteCode) : state;
   }
 
   async beginPasskey(): Promise<PasskeyChallenge> {

@@ -1,6 +1,8 @@
 /** Restrictions on sign-up with a username and password, in addition to PARLEY_SIGNUP. */
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
+import type { InviteState } from '../adapters/pg-invite-queue.ts';
+import { readGroupCode } from '../group-signup-codes.ts';
 import type { Origin, SignupCheck, SignupMode, SignUpRequest } from '../contract.ts';
 import { isPublic } from '../../../../platform/outbound/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';
@@ -20,7 +22,12 @@ export interface SignupRules extends AdmissionRules {
   readonly spamProtection?: 'off' | 'on';
 }
 
-interface SignupPolicyOptions {
+export interface GroupInvites {
+  /** Without this, no sign-up code that depends on a group invitation is valid. */
+  readonly getGroupInviteState?: ((groupCode: string) => Promise<InviteState>) | undefined;
+}
+
+interface SignupPolicyOptions extends GroupInvites {
   readonly codes: EmailCodes;
   readonly clock: Clock;
   readonly rules: SignupRules;
@@ -74,6 +81,13 @@ export class SignupPolicy {
       'a verification code was sent to this address: submit it to create the account',
       { ticket, email },
     );
+  }
+
+  /** Returns `valid` for a sign-up code that depends on no group invitation. */
+  async checkGroupInvite(inviteCode: string | undefined): Promise<InviteState> {
+    const groupCode = readGroupCode(inviteCode);
+    if (groupCode === undefined) return 'valid';
+    return (await this.#options.getGroupInviteState?.(groupCode)) ?? 'invalid';
   }
 
   /** Throws RATE_LIMITED. Call this only after verification, so that nobody can use up another person's limit. */

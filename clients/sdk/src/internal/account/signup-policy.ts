@@ -89,6 +89,9 @@ export function readInviteParam(search: string): string | undefined {
   return new URLSearchParams(search).get('invite')?.trim() || undefined;
 }
 
+/** The server's page that explains how to set up HTTPS. */
+export const HTTPS_GUIDE_PATH = '/https.html';
+
 const JOIN_PAGE = /^\/join\/([\w-]+)\/?$/;
 
 export function parseJoinCode(pathname: string): string | undefined {

@@ -1,0 +1,23 @@
+/** Reads the state of the group invitation that a sign-up code depends on. */
+import { checkGroupInvite } from '../../api/conversations/invite-calls.ts';
+import type { Stores } from '../../api/store-client/stores.ts';
+import type { Clock } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
+import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
+import type { InviteState } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
+
+interface GroupInviteSource {
+  readonly chats: () => Stores | undefined;
+  readonly clock: Clock;
+}
+
+export async function queryGroupInviteState(
+  { chats, clock }: GroupInviteSource,
+  code: string,
+): Promise<InviteState> {
+  const stores = chats();
+  if (stores === undefined)
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
+  return runRoutine(checkGroupInvite(code, clock.nowMs()), { broker: new BrokerClient(stores) });
+}

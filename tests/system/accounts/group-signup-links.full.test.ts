@@ -1,0 +1,123 @@
+// @gate
+/** A link that creates an account and joins a group creates no account once either of its parts has ended. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import { Inbox } from '../../harness/peers/inbox.ts';
+import { ServerUnderTest } from '../../harness/server-under-test.ts';
+import { type Json, RestUser } from '../../harness/users/rest-user.ts';
+
+const PASSWORD = 'a long password';
+const PUBLIC_URL = 'https://chat.example.org';
+
+interface Link {
+  readonly code: string;
+  readonly groupCode: string;
+  readonly url: string;
+  readonly revokePath: string;
+}
+
+describe('a sign-up link into a group', () => {
+  const inbox = new Inbox();
+  const server = new ServerUnderTest({ env: { PARLEY_PUBLIC_URL: PUBLIC_URL } });
+  let ana: RestUser;
+  let count = 0;
+
+  async function enter(path: string, fields: Json): Promise<RestUser | string> {
+    const user = new RestUser(server.url, String(fields['username']));
+    const body = { password: PASSWORD, ...fields };
+    const { tokens, reason } = await user.request('POST', `/v1/auth/${path}`, body);
+    if (tokens === undefined) return String(reason);
+    user.token = String((tokens as Json)['accessToken']);
+    return user;
+  }
+  const signUp = (inviteCode: string) =>
+    enter('signup', { username: `user${++count}`, inviteCode });
+  const requireUser = (result: RestUser | string): RestUser =>
+    typeof result === 'string' ? assert.fail(result) : result;
+  const callAdmin = (user: RestUser, method: string, body: Json): Promise<Json> =>
+    user.request('POST', `/parley.admin.v1.AdminService/${method}`, body);
+  const join = (user: RestUser, { groupCode }: Link): Promise<Json> =>
+    user.request('POST', `/v1/invites/${groupCode}:accept`, {});
+  const readState = async (inviteCode: string): Promise<unknown> =>
+    (await ana.request('POST', '/v1/auth/invite', { inviteCode }, ''))['state'];
+
+  async function createLink(creator: RestUser, limits: Json = {}, group: Json = {}): Promise<Link> {
+    const created = await creator.request('POST', '/v1/conversations', { name: 'kin', ...group });
+    const path = `/v1/conversations/${String(created['conversationId'])}/invites`;
+    const invite = await creator.request('POST', path, limits);
+    assert.equal(invite['status'], 200, JSON.stringify([created, invite]));
+    const groupCode = String(invite['code']);
+    const { code, url } = await callAdmin(creator, 'CreateInvite', { uses: 10, groupCode });
+    const revokePath = `${path}/${String(invite['inviteId'])}`;
+    return { code: String(code), url: String(url), groupCode, revokePath };
+  }
+
+  async function assertEnded({ code }: Link, state: string): Promise<void> {
+    assert.deepEqual([await signUp(code), await readState(code)], ['SIGNUP_CLOSED', state]);
+  }
+
+  before(async () => {
+    await inbox.start();
+    await server.start(inbox.settings);
+    const code = await waitFor(() => /\/setup#(\S+)/.exec(server.log)?.[1], 'the setup link');
+    const form = { code, username: 'ana', password: PASSWORD, name: 'Ruiz', signup: 'invite' };
+    await new RestUser(server.url, 'ana').request('POST', '/v1/setup', form, '');
+    ana = requireUser(await enter('login', { username: 'ana' }));
+  });
+  after(() => Promise.all([server.remove(), inbox.stop()]));
+
+  for (const [kind, group] of [
+    ['group', {}],
+    ['channel', { channel: true }],
+  ] as const)
+    it(`ends when the ${kind}’s link is revoked, even without the group’s part`, async () => {
+      const link = await createLink(ana, {}, group);
+      assert.equal((await join(requireUser(await signUp(link.code)), link))['memberCount'], 2);
+      await ana.request('DELETE', link.revokePath);
+      await assertEnded(link, 'invalid');
+      assert.equal(link.url, `${PUBLIC_URL}/join/${link.groupCode}?invite=${link.code}`);
+      const [own = ''] = link.code.split('.');
+      for (const code of [own, `${own}.${(await createLink(ana)).groupCode}`])
+        assert.equal(await signUp(code), 'SIGNUP_CLOSED');
+    });
+
+  it('ends when the group’s link is used up or has expired', async () => {
+    const link = await createLink(ana, { usesMax: 1 });
+    await join(requireUser(await signUp(link.code)), link);
+    await assertEnded(link, 'used');
+    const brief = await createLink(ana, { expireTimeMs: Date.now() + 2_000 });
+    await waitFor(async () => (await readState(brief.code)) !== 'valid', 'the expiry');
+    await assertEnded(brief, 'expired');
+  });
+
+  it('creates accounts only while its creator is an admin', async () => {
+    const bo = requireUser(await signUp((await createLink(ana)).code));
+    const { groupCode } = await createLink(bo);
+    assert.equal((await callAdmin(bo, 'CreateInvite', { uses: 1, groupCode }))['status'], 403);
+    for (const code of [groupCode, `x.${groupCode}`])
+      assert.equal(await signUp(code), 'SIGNUP_CLOSED');
+    const user = `user${count - 2}`;
+    await callAdmin(ana, 'SetUserRole', { user, role: 'admin' });
+    const link = await createLink(requireUser(await enter('login', { username: user })));
+    requireUser(await signUp(link.code));
+    await callAdmin(ana, 'SetUserRole', { user, role: 'none' });
+    await assertEnded(link, 'invalid');
+  });
+
+  it('can be emailed', async () => {
+    const link = await createLink(ana);
+    const { groupCode } = link;
+    await callAdmin(ana, 'MailInvites', { emails: ['gran@example.org'], queue: true, groupCode });
+    const pattern = new RegExp(`${PUBLIC_URL}/join/${groupCode}\\?invite=([\\w.-]+)`);
+    const [, code = ''] = pattern.exec(await inbox.waitForMail('gran@example.org', pattern)) ?? [];
+    assert.equal(await readState(code), 'valid');
+    await ana.request('DELETE', link.revokePath);
+    await assertEnded({ ...link, code }, 'invalid');
+  });
+
+  it('rejects text that is not a group’s code', async () => {
+    const { reason } = await callAdmin(ana, 'CreateInvite', { uses: 1, groupCode: 'family' });
+    assert.equal(reason, 'BAD_FIELD');
+  });
+});
