@@ -1,6 +1,7 @@
 // @gate
 /** A link that creates an account and joins a group creates no account once either of its parts has ended. */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { Inbox } from '../../harness/peers/inbox.ts';
@@ -43,10 +44,10 @@ describe('a sign-up link into a group', () => {
     (await ana.request('POST', '/v1/auth/invite', { inviteCode }, ''))['state'];
 
   async function createLink(creator: RestUser, limits: Json = {}, group: Json = {}): Promise<Link> {
-    const created = await creator.request('POST', '/v1/conversations', { name: 'kin', ...group });
+    const created = await creator.request('POST', '/v1/conversations', { requestId: randomUUID(), name: 'kin', ...group });
     const path = `/v1/conversations/${String(created['conversationId'])}/invites`;
     const invite = await creator.request('POST', path, limits);
-    assert.equal(invite['status'], 200, JSON.stringify([created, invite]));
+    assert.equal(invite['status'], 201, JSON.stringify([created, invite]));
     const groupCode = String(invite['code']);
     const { code, url } = await callAdmin(creator, 'CreateInvite', { uses: 10, groupCode });
     const revokePath = `${path}/${String(invite['inviteId'])}`;
@@ -110,7 +111,7 @@ describe('a sign-up link into a group', () => {
     const { groupCode } = link;
     await callAdmin(ana, 'MailInvites', { emails: ['gran@example.org'], queue: true, groupCode });
     const pattern = new RegExp(`${PUBLIC_URL}/join/${groupCode}\\?invite=([\\w.-]+)`);
-    const [, code = ''] = pattern.exec(await inbox.waitForMail('gran@example.org', pattern)) ?? [];
+    const code = await inbox.waitForMail('gran@example.org', pattern);
     assert.equal(await readState(code), 'valid');
     await ana.request('DELETE', link.revokePath);
     await assertEnded({ ...link, code }, 'invalid');

@@ -8,6 +8,7 @@ import { Button } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText, Header, Screen } from '../ui/screen.tsx';
 import { describeGroupError } from '../ui/group-errors.ts';
+import { PlainHttpNote } from './https-note.tsx';
 import { UserPicker, useMissingKeys } from './user-list.tsx';
 
 export function AddMembersScreen({ navigation, route }: ScreenProps<'addMembers'>) {
@@ -27,6 +28,7 @@ export function AddMembersScreen({ navigation, route }: ScreenProps<'addMembers'
       <Header title={strings.addPeople} onBack={navigation.goBack} />
       <UserPicker picked={picked} onChange={setPicked} without={members}>
         <ErrorText text={missingKeys ?? error} />
+        {missingKeys !== undefined && <PlainHttpNote />}
         <Button kind="primary" label={strings.add} isBusy={isBusy} onPress={() => run(add)} />
       </UserPicker>
     </Screen>

@@ -12,6 +12,7 @@ import { useAction } from '../ui/errors.ts';
 import { SwitchRow } from '../ui/rows.tsx';
 import { ErrorText, Header, Screen } from '../ui/screen.tsx';
 import { TEXT_FIELDS } from './edit-group.tsx';
+import { PlainHttpNote } from './https-note.tsx';
 import { UserPicker, useMissingKeys } from './user-list.tsx';
 
 export function NewGroupScreen({ navigation }: ScreenProps<'newGroup'>) {
@@ -76,6 +77,7 @@ export function NewGroupScreen({ navigation }: ScreenProps<'newGroup'>) {
               : (error ?? (warning || undefined))
           }
         />
+        {missingKeys !== undefined && <PlainHttpNote />}
         <Button kind="primary" label={strings.makeGroup} onPress={() => run(create)} />
       </UserPicker>
     </Screen>
