@@ -146,7 +146,7 @@ describe('a workspace for friends and family', function () {
     await ana.getByRole('switch', { name: /create an account/, checked: true }).waitFor();
     const second = await createLink(ana);
     await waitFor(async () => (await ana.locator('[data-invite]').count()) === 2, 'both links');
-    await checkBothSizes(ana, 'group invitation with sign-up');
+    await checkAccessibility(ana, 'group invitation with sign-up');
     await ana
       .locator('[data-invite]')
       .first()
@@ -157,6 +157,12 @@ describe('a workspace for friends and family', function () {
       .getByRole('button', { name: /^Revoke/ })
       .click();
     await waitFor(async () => (await ana.locator('[data-invite]').count()) === 1, 'the revocation');
+    // A resize moves the details pane, which closes the dialog.
+    await ana.setViewportSize({ width: 390, height: 844 });
+    await ana.locator('[data-invite]').waitFor({ state: 'detached' });
+    await press(ana, 'Invite by link');
+    await ana.getByRole('button', { name: 'Create invitation' }).waitFor();
+    await checkAccessibility(ana, 'group invitation with sign-up');
     const late = await open(second);
     await late.getByText(/Ask .* new (invitation|link)/).waitFor();
     assert.equal(await late.getByLabel('Username').count(), 0);
@@ -177,7 +183,7 @@ describe('a workspace for friends and family', function () {
     await secure.getByLabel('Username').fill('ana');
     await secure.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await press(secure, 'Sign in');
-    await press(secure, 'Create invitation');
+    await press(secure, 'Create an invitation');
     await secure.getByRole('dialog').getByRole('button', { name: 'Create invitation' }).waitFor();
     await checkBothSizes(secure, 'offer of the first group');
     await press(secure, 'Create an encrypted group');

@@ -31,7 +31,8 @@ export type Routes = {
   /** Without a link, the screen offers to scan or paste one. */
   invitation: { link: string } | undefined;
   /** Invites someone to the server. */
-  invitePeople: undefined;
+  /** With a group, the invitation also joins that group. */
+  invitePeople: { readonly conversationId: string } | undefined;
   settings: undefined;
   profile: undefined;
   deleteAccount: undefined;

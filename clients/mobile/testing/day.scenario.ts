@@ -11,6 +11,7 @@ const CHAPTERS = [
   'guests',
   'sharing',
   'encryption',
+  'family',
   'failures',
   'offline',
 ];

@@ -44,7 +44,11 @@ describe('a sign-up link into a group', () => {
     (await ana.request('POST', '/v1/auth/invite', { inviteCode }, ''))['state'];
 
   async function createLink(creator: RestUser, limits: Json = {}, group: Json = {}): Promise<Link> {
-    const created = await creator.request('POST', '/v1/conversations', { requestId: randomUUID(), name: 'kin', ...group });
+    const created = await creator.request('POST', '/v1/conversations', {
+      requestId: randomUUID(),
+      name: 'kin',
+      ...group,
+    });
     const path = `/v1/conversations/${String(created['conversationId'])}/invites`;
     const invite = await creator.request('POST', path, limits);
     assert.equal(invite['status'], 201, JSON.stringify([created, invite]));

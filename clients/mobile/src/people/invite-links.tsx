@@ -1,24 +1,37 @@
 /** Creates, shares and revokes a group's invitation links. */
 import type { Conversation, Invitation } from '@parley/sdk';
+import { useInfo, useMe } from '@parley/sdk/react';
 import { useCallback, useState } from 'react';
 import { Share, View } from 'react-native';
+import { useServerInfo } from '../account/server-info.ts';
 import { strings } from '../i18n/strings.ts';
+import { useRoutes } from '../routes.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText, Spinner } from '../ui/screen.tsx';
 import { Confirm, Sheet } from '../ui/sheet.tsx';
 import { formatDay } from '../ui/time.ts';
 import { useRequest } from '../ui/use-request.ts';
+import { PlainHttpNote } from './https-note.tsx';
 
 const LIFETIME_MS = 7 * 86_400_000;
 
 export function InviteLinks({
-  conversation: { invites },
+  conversation,
   onClose,
 }: {
   conversation: Conversation;
   onClose: () => void;
 }) {
+  const { id: conversationId, invites } = conversation;
+  const { encrypted } = useInfo(conversation);
+  const navigation = useRoutes();
+  const isAdmin = useMe().role === 'admin';
+  const canCreateAccounts = useServerInfo()?.policy.mode === 'invite' && isAdmin;
+  const inviteNewPeople = (): void => {
+    onClose();
+    navigation.navigate('invitePeople', { conversationId });
+  };
   const links = useRequest(useCallback(() => invites.list(), [invites]));
   const { run, isBusy, error = links.errorText } = useAction();
   const [revoking, setRevoking] = useState<Invitation>();
@@ -44,6 +57,8 @@ export function InviteLinks({
       ) : (
         <Spinner />
       )}
+      {canCreateAccounts && <Button label={strings.allowSignup} onPress={inviteNewPeople} />}
+      {encrypted && <PlainHttpNote />}
       <ErrorText text={error} />
       {links.value?.map((invitation) => (
         <View key={invitation.inviteId} style={{ flexDirection: 'row', alignItems: 'center' }}>

@@ -1,41 +1,58 @@
 /** Offers the way to invite someone that the server's sign-up policy allows. */
-import { ClientError } from '@parley/sdk';
+import { ClientError, type Conversation } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
-import { formatSignupLink, useIsAdmin } from '@parley/sdk/internal';
+import {
+  formatSignupLink,
+  useFamilyGroup,
+  useIsAdmin,
+  withGroupInvite,
+} from '@parley/sdk/internal';
+import { useClient, useInfo } from '@parley/sdk/react';
 import { setStringAsync } from 'expo-clipboard';
 import { useCallback, useState } from 'react';
-import { Share } from 'react-native';
+import { Share, View } from 'react-native';
 import { fetchServer } from '../account/find-server.ts';
 import { useAccountActions, useSession } from '../account/session-context.ts';
+import { useEncryptsByDefault } from '../encryption/defaults.ts';
 import { strings } from '../i18n/strings.ts';
 import { Reauthenticate } from '../joining/reauthenticate.tsx';
 import type { ScreenProps } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { QrCode } from '../ui/qr-code.tsx';
+import { SwitchRow } from '../ui/rows.tsx';
 import { ErrorText, Form, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { useRequest } from '../ui/use-request.ts';
+import { PlainHttpNote } from './https-note.tsx';
 
 const CREATE_INVITE = '/parley.admin.v1.AdminService/CreateInvite';
 /** The message `signupLinkTerms` states these values. */
 const TERMS = { uses: 10, ttlMs: 7 * 86_400_000 };
 const CENTERED = { textAlign: 'center' } as const;
 
-export function InvitePeopleScreen({ navigation }: ScreenProps<'invitePeople'>) {
+export function InvitePeopleScreen({ navigation, route }: ScreenProps<'invitePeople'>) {
   const { url } = useSession();
   const isAdmin = useIsAdmin(useAccountActions().auth);
   // An admin can change the policy at any time, so the stored copy may be outdated.
   const server = useRequest(useCallback(() => fetchServer(url), [url]));
-  const mode = server.value?.policy.mode;
+  const client = useClient();
+  const familyGroup = useFamilyGroup();
+  const group = route.params ? client.conversation(route.params.conversationId) : familyGroup;
+  const needsHttps = useEncryptsByDefault() || group?.info.get().encrypted === true;
+  const policy = server.value?.policy.mode;
+  // Joining a group needs an invitation, even if anyone can sign up.
+  const mode = policy === 'open' && isAdmin && group ? 'invite' : policy;
+  const invitation = group ? <GroupInvitation group={group} /> : <Invitation />;
   return (
     <Screen>
       <Header title={strings.invitePeople} onBack={navigation.goBack} />
       <Form>
         {mode === 'open' && <SignupLink link={formatSignupLink(`${url}/`)} />}
-        {mode === 'invite' && (isAdmin ? <Invitation /> : <Label>{strings.invitedOnly}</Label>)}
+        {mode === 'invite' && (isAdmin ? invitation : <Label>{strings.invitedOnly}</Label>)}
         {mode === 'closed' && <Label>{strings.adminCreatesAccounts}</Label>}
         {mode === undefined && server.errorText === undefined && <Spinner />}
+        {needsHttps && <PlainHttpNote />}
         <ErrorText text={server.errorText} />
         {server.errorText !== undefined && (
           <Button label={strings.tryAgain} onPress={server.reload} />
@@ -45,15 +62,33 @@ export function InvitePeopleScreen({ navigation }: ScreenProps<'invitePeople'>) 
   );
 }
 
-function Invitation() {
+function GroupInvitation({ group }: { group: Conversation }) {
+  const [joinsGroup, setJoinsGroup] = useState(true);
+  const title = strings.addNewPeopleTo(useInfo(group).name || strings.conversation);
+  return (
+    <>
+      <View style={{ marginHorizontal: -16 }}>
+        <SwitchRow title={title} value={joinsGroup} onChange={setJoinsGroup} />
+      </View>
+      {/* The key removes a link that was created with the other choice. */}
+      <Invitation key={String(joinsGroup)} group={joinsGroup ? group : undefined} />
+    </>
+  );
+}
+
+function Invitation({ group }: { group?: Conversation | undefined }) {
   const { url } = useSession();
   const { auth } = useAccountActions();
   const [link, setLink] = useState<string>();
   const [needsSignIn, setNeedsSignIn] = useState(false);
   const { run, isBusy, error } = useAction();
-  const create = async (as: Auth): Promise<void> => {
-    const { code } = (await as.askSignedIn('POST', CREATE_INVITE, TERMS)) as { code: string };
-    setLink(formatSignupLink(`${url}/`, code));
+  const create = (as: Auth): Promise<void> => {
+    const createSignup = async (groupCode?: string): Promise<void> => {
+      const request = { ...TERMS, groupCode };
+      const { code } = (await as.askSignedIn('POST', CREATE_INVITE, request)) as { code: string };
+      setLink(formatSignupLink(groupCode ? `${url}/join/${groupCode}` : `${url}/`, code));
+    };
+    return group ? withGroupInvite(group, TERMS, createSignup) : createSignup();
   };
   const start = (): Promise<void> =>
     create(auth).catch((thrown: unknown) => {

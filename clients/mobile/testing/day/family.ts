@@ -14,7 +14,7 @@ let link: string;
 
 async function shareLink(): Promise<string> {
   await tap('Create an invitation');
-  await tap(/^Share( invite)?( link)?$/);
+  await tap('Share');
   return ((await until(() => phone.shared.pop())) as { message: string }).message;
 }
 
@@ -25,7 +25,7 @@ step('creates a link into the family’s group, and mentions HTTPS', async () =>
   await server.run('user', 'role', ana.username, 'admin');
   await server.run('settings', 'set', 'PARLEY_SIGNUP=invite');
   const page = await server.openWeb(ana);
-  await page.getByRole('button', { name: 'Create invitation' }).click();
+  await page.getByRole('button', { name: 'Create an invitation' }).click();
   await page.getByRole('button', { name: 'Create an encrypted group' }).click();
   await page.getByRole('switch', { name: `Add new people to ${FAMILY}` }).waitFor();
   await page.close();

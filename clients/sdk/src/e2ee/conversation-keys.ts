@@ -314,7 +314,9 @@ export class ConversationKeys {
     { people: users, commit, place }: CommitTarget,
   ): Promise<PendingCommit | undefined> {
     const { groups } = this.#options;
-    const before = commit === 0 ? undefined : await this.chain.getGroup(commit);
+    // A member who joined after the commit is not in its tree, and the server does not even return its row.
+    const isUnreachable = commit === 0 || (users.get(own.userId) ?? 0) > commit;
+    const before = isUnreachable ? undefined : await this.chain.getGroup(commit);
     if (before === undefined) return undefined;
     const present = groups.getMembers(before);
     // Members who have left and rejoined since the commit must be added again, because they may have removed a device
