@@ -74,6 +74,7 @@ describe('encryption by default', function () {
     await ana.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await press(ana, 'Create workspace');
     await ana.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+    await ana.locator('.list-row', { hasText: 'The Ruiz family' }).waitFor();
   });
 
   it('lets a chat with someone who has not opened the app start unencrypted, and says so', async () => {

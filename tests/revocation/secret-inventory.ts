@@ -29,7 +29,7 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
   'Second factor': `ContinueRequest.code ContinueRequest.passkey BeginFactorResponse.secret
     AddFactorRequest.code AddFactorRequest.passkey RecoveryCodes.recovery_codes AuthResponse.recovery_codes`,
   'Invitation link': `Invite.code InviteQuery.secret GetInviteRequest.code AcceptInviteRequest.code
-    CreateGuestRequest.invite_code`,
+    CreateGuestRequest.invite_code CreateInviteRequest.group_code MailInvitesRequest.group_code`,
   'Incoming webhook URL': 'phk_',
   'Bot token': 'pbt_ services/accounts/identity/bots.ts#1',
   'Application JWT': 'ExchangeTokenRequest.token',

@@ -19,6 +19,8 @@ export function FinishSetup(): ReactNode {
   const startsEncrypted = useStartsEncrypted();
   const [progress, setProgress] = useState<Progress>();
   const [isClosed, setClosed] = useState(false);
+  const [hasGroup, setHasGroup] = useState(false);
+  if (useFamilyGroup() !== undefined && !hasGroup) setHasGroup(true);
   useEffect(() => {
     if (hasChannels === undefined || preferences.get(SETUP_KEY) !== userId) return;
     if (startsEncrypted) return setProgress('encrypted');
@@ -30,6 +32,13 @@ export function FinishSetup(): ReactNode {
         () => setProgress('failed'),
       );
   }, [client, userId, hasChannels, startsEncrypted]);
+  // Closing the dialog must not cancel the first chat.
+  if (isClosed && progress === 'encrypted' && !hasGroup)
+    return (
+      <div hidden>
+        <FirstGroup />
+      </div>
+    );
   if (progress === undefined || isClosed) return null;
   const close = (): void => {
     endSetup();
@@ -39,7 +48,7 @@ export function FinishSetup(): ReactNode {
     <Sheet title={strings.invitePeople} close={close}>
       <div className="sheet-body">
         {progress === 'encrypted' ? (
-          <EncryptedStart />
+          <EncryptedStart hasGroup={hasGroup} />
         ) : (
           <>
             <p role="status">{strings.setupProgress[progress]}</p>
@@ -52,8 +61,7 @@ export function FinishSetup(): ReactNode {
 }
 
 /** Setup ends only once the group exists, so it continues after a reload. */
-function EncryptedStart(): ReactNode {
-  const hasGroup = useFamilyGroup() !== undefined;
+function EncryptedStart({ hasGroup }: { readonly hasGroup: boolean }): ReactNode {
   useEffect(() => {
     if (hasGroup) endSetup();
   }, [hasGroup]);
