@@ -138,5 +138,6 @@ export function getEnabledFeatures(
   ];
   const enabled = FEATURES.filter((name) => !off.includes(name));
   if (isDefault && encryption === 'on') enabled.push('encryptByDefault');
+  if (config.forwardSecrecy === 'on' && encryption !== 'off') enabled.push('forwardSecrecy');
   return config.roundTripMs > 0 ? [...enabled, 'regions'] : enabled;
 }

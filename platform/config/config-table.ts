@@ -555,6 +555,12 @@ export const CONFIG_TABLE = {
       'Whether new DMs are end-to-end encrypted, and clients preselect encryption for new private channels. Existing chats do not change. `PARLEY_ENCRYPTION=optional` or `off` overrides this setting. With `on`, `GET /v1/meta` lists the features `encryption` and `encryptByDefault`.',
     ),
   ),
+  forwardSecrecy: reloadable(
+    choice(
+      ['off', 'on'],
+      'Whether devices delete the keys of expired messages in end-to-end encrypted chats. With `on`, some messages can become unreadable after a restore from backup, and `GET /v1/meta` lists the feature `forwardSecrecy`.',
+    ),
+  ),
   vaultBytesMax: reloadable(
     integer(
       64 * MIB,

@@ -231,6 +231,16 @@ describe('configuration', () => {
     assert.equal(offers({ PARLEY_FEATURES_OFF: 'encryption' }, 'optional'), '');
   });
 
+  it('offers forward secrecy only if it is turned on and encryption is available', () => {
+    const isOffered = (env: Record<string, string>): boolean =>
+      getEnabledFeatures(load({ env }).config, { encryptionDefault: 'optional' }).includes(
+        'forwardSecrecy',
+      );
+    assert.equal(isOffered({}), false);
+    assert.equal(isOffered({ PARLEY_FORWARD_SECRECY: 'on' }), true);
+    assert.equal(isOffered({ PARLEY_FORWARD_SECRECY: 'on', PARLEY_ENCRYPTION: 'off' }), false);
+  });
+
   it('reports a flag without a value instead of crashing', () => {
     assert.match(getProblems({ flags: ['--http-port'] }).join(), /--http-port/);
   });

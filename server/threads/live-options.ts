@@ -33,6 +33,7 @@ const READERS = {
   editWindowMs: 'shard',
   featuresOff: 'main',
   encryptByDefault: 'main',
+  forwardSecrecy: 'main',
   vaultBytesMax: 'main',
   mediaFileBytesMax: 'main',
   mediaUserBytesMax: 'main',

@@ -57,6 +57,8 @@ export class E2eeDevice {
   /** The device is offline until this simulation step. */
   awayUntil = 0;
   monotonicMs = 0;
+  /** How far the device's clock is ahead of the server's. */
+  clockErrorMs = 0;
   /** Called after the server has handled a request. Throw to lose the response. */
   onHandled: ((method: string, request: AnyRequest) => void) | undefined;
   /** Replaces the vault's `recovery` entry for this device. */
@@ -139,16 +141,21 @@ export class E2eeDevice {
     return this.e2ee.state.get().phase === 'ready';
   }
 
-  async write(id: ConversationId, text: string): Promise<number> {
+  write(id: ConversationId, text: string): Promise<number> {
+    return this.send(id, { message: { text: { body: text } } });
+  }
+
+  /** The client adds `expireAfterMs` to the envelope of an edit. */
+  async send(id: ConversationId, content: Body, expireAfterMs?: number): Promise<number> {
     const key = newUuid({ randomBytes, nowMs: () => 0 });
     const { user, peers } = this.parts;
     const peer = peers.find((each) => directConversationId(user, each) === id);
     const to = peer === undefined ? id : `direct:${peer}`;
     let rejection: Reason | undefined;
     let body: Body | undefined;
-    const content = { message: { text: { body: text } } };
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       body ??= await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
+      if (expireAfterMs !== undefined) body = { sealed: { ...body.sealed, expireAfterMs } };
       try {
         const request = { to, clientMessageId: key, body };
         const { sequence } = await this.#call<Commit>('Messages.Send', request);
@@ -238,6 +245,7 @@ export class E2eeDevice {
       isReady: () => true,
       isOffered: () => true,
       isOptional: () => this.parts.server.isOptional,
+      hasForwardSecrecy: () => server.hasForwardSecrecy,
       call: (method, request) => whileAlive(() => this.#call(method, request)),
       conversation: (id) => this.#known.get(id),
       refresh: (id) =>
@@ -269,7 +277,7 @@ export class E2eeDevice {
   /** Timing does not matter here, except that timers far in the future never fire. */
   #host(): HostPort {
     return {
-      nowMs: () => this.parts.server.nowMs,
+      nowMs: () => this.parts.server.nowMs + this.clockErrorMs,
       monotonicMs: () => this.monotonicMs,
       after: (ms, fn) => {
         let isWanted = ms < LONG_MS;

@@ -23,6 +23,8 @@ export interface Log {
   readonly rows: Message[];
   mlsEpoch: number;
   mlsCommit: number;
+  /** The lifetime of new messages, or 0. */
+  timerMs?: number;
 }
 
 interface Keys {
@@ -36,6 +38,16 @@ interface Keys {
 interface Entry {
   readonly version: number;
   readonly sealed?: string;
+}
+
+export interface RecordedEntry {
+  readonly user: UserId;
+  readonly name: string;
+  readonly sealed: string;
+}
+
+export interface RecordedRow extends Message {
+  readonly id: ConversationId;
 }
 
 /** Deliberately small, so that devices run out of key packages. */
@@ -58,6 +70,10 @@ export interface AnyRequest {
   readonly clientMessageId?: string;
   readonly body?: Body;
   readonly deviceId?: string;
+  readonly sequence?: number;
+  readonly before?: number;
+  readonly after?: number;
+  readonly limit?: number;
 }
 
 export class E2eeServer {
@@ -66,6 +82,11 @@ export class E2eeServer {
   readonly vaults: Map<UserId, Map<string, Entry>> = new Map();
   /** Every version of each user's `recovery` entry, oldest first. */
   readonly recoveryHistory: Map<UserId, string[]> = new Map();
+  /** Every vault entry and row that the server has ever stored, including those that it has since erased. */
+  readonly recorded: { readonly entries: RecordedEntry[]; readonly rows: RecordedRow[] } = {
+    entries: [],
+    rows: [],
+  };
   readonly #keys = new Map<UserId, Keys>();
   readonly #sent = new Map<string, Commit>();
   /** Advances by one hour with each row. */
@@ -75,6 +96,7 @@ export class E2eeServer {
   /** If true, conversations are only encrypted when a user requests it. */
   isOptional = false;
   enforcesRules = true;
+  hasForwardSecrecy = false;
 
   createGroup(number: number, members: readonly UserId[]): Log {
     const id = encodeId(
@@ -95,10 +117,24 @@ export class E2eeServer {
     log.mlsEpoch = row.sequence;
   }
 
+  /** Advances the clock, and erases the rows that have expired. */
+  advance(ms: number): void {
+    this.nowMs += ms;
+    for (const log of this.logs.values())
+      for (const { sequence, timeMs = 0, content } of log.rows)
+        if (timeMs + (content?.sealed?.expireAfterMs ?? Infinity) <= this.nowMs)
+          this.erase(log, sequence);
+  }
+
+  erase({ rows }: Log, sequence: number): void {
+    const { content: _, ...row } = rows[sequence - 1] as Message;
+    rows[sequence - 1] = { ...row, deleted: true };
+  }
+
   removeDevice(user: UserId, device: string): void {
     this.devices.get(user)?.delete(device);
     this.#keys.get(user)?.devices.delete(device);
-    for (const kind of ['device', 'keys', 'capable'])
+    for (const kind of ['device', 'keys', 'capable', 'handover'])
       this.vaults.get(user)?.delete(`${kind}/${device}`);
   }
 
@@ -144,7 +180,7 @@ export class E2eeServer {
     };
   }
 
-  /** Called for each new row. */
+  /** Called for each new row and vault write. */
   trace: (line: string) => void = () => undefined;
 
   getResource(id: ConversationId, user: UserId): ConversationResource | undefined {
@@ -160,6 +196,7 @@ export class E2eeServer {
       mlsEpoch: log.mlsEpoch,
       mlsCommit: log.mlsCommit,
       head: log.rows.length,
+      ...(log.timerMs ? { messageTimerMs: log.timerMs } : {}),
       ...(lastMessage === undefined ? {} : { lastMessage }),
       me: { role: log.members.has(user) ? 'member' : '' },
     };
@@ -174,6 +211,7 @@ export class E2eeServer {
       case 'Keys.Claim':
         return { packages: (request.userIds ?? []).map((each) => this.#claim(each)) };
       case 'Keys.PutVault':
+        this.trace(`    ${device} writes ${request.name}`);
         return this.#putVault(user, request);
       case 'Keys.GetVault':
         return this.#getVault(user, request);
@@ -182,6 +220,13 @@ export class E2eeServer {
         return {};
       case 'Messages.Send':
         return this.#send(user, request);
+      case 'Messages.List': {
+        const { rows } = this.#log(request.conversationId ?? '', user);
+        const { sequence, after, before = Infinity, limit = 1 } = request;
+        if (sequence !== undefined) return { messages: rows.slice(sequence - 1, sequence) };
+        if (after !== undefined) return { messages: rows.slice(after, after + limit) };
+        return { messages: rows.slice(0, before - 1).slice(-limit) };
+      }
       case 'Conversations.ListMembers': {
         const { members } = this.#log(request.conversationId ?? '', user);
         return {
@@ -277,6 +322,7 @@ export class E2eeServer {
     if (before !== version) throw createError('VERSION_CONFLICT', name);
     if (sealed === undefined) vault.delete(name);
     else vault.set(name, { version: before + 1, sealed });
+    if (sealed !== undefined) this.recorded.entries.push({ user, name, sealed });
     if (name === 'recovery' && sealed !== undefined)
       this.recoveryHistory.set(user, [...(this.recoveryHistory.get(user) ?? []), sealed]);
     return { version: before + 1 };
@@ -303,7 +349,12 @@ export class E2eeServer {
     if (log.rows.length === 0) log.encryption = 'none';
     if (this.enforcesRules) this.#check(log, body);
     this.logs.set(id, log);
-    const { sequence, timeMs = 0 } = this.#append(log, user, body, clientMessageId);
+    const { sequence, timeMs = 0 } = this.#append(
+      log,
+      user,
+      applyTimer(log, body),
+      clientMessageId,
+    );
     if (body.sealed?.kind === 'commit') {
       log.encryption = 'mls';
       log.mlsEpoch = sequence;
@@ -339,10 +390,11 @@ export class E2eeServer {
   }
 
   #append(log: Log, senderUserId: UserId, content: Body, clientMessageId = ''): Message {
-    this.nowMs += 3_600_000;
+    this.advance(3_600_000);
     const sequence = log.rows.length + 1;
     const row = { sequence, timeMs: this.nowMs, senderUserId, clientMessageId, content };
     log.rows.push(row);
+    this.recorded.rows.push({ ...row, id: log.id });
     const { sealed, ...open } = content;
     const { kind, mlsEpoch, previous } = sealed ?? {};
     this.trace(
@@ -350,6 +402,11 @@ export class E2eeServer {
     );
     return row;
   }
+}
+
+function applyTimer({ timerMs = 0 }: Log, body: Body): Body {
+  const isTimed = timerMs > 0 && body.sealed?.countable === true;
+  return isTimed ? { sealed: { ...body.sealed, expireAfterMs: timerMs } } : body;
 }
 
 function createLog(id: ConversationId, kind: Log['kind'], members: readonly UserId[]): Log {

@@ -1,13 +1,15 @@
 /**
  * Simulates users with several devices who concurrently send messages, join and leave groups, lose their storage,
  * remove devices and reset passwords, while some responses are lost. The simulation tracks what each device is allowed to read, and at the
- * end compares that with what it can actually read.
+ * end compares that with what it can actually read. Chats have timers, and forward secrecy is on for three seeds in four.
  */
-import type { ConversationId, UserId } from '../src/protocol/contract.ts';
+import { DAY_MS } from '../src/e2ee/key-upkeep.ts';
+import type { ConversationId, Message, UserId } from '../src/protocol/contract.ts';
 import { ClientError, getReason } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
 import { type Random, createRandom } from './random.ts';
 import { E2eeDevice } from './e2ee-device.ts';
+import { decryptRecording } from './e2ee-forensics.ts';
 import { type Log, E2eeServer } from './e2ee-server.ts';
 import { SeededScheduler } from './scheduler.ts';
 
@@ -67,12 +69,15 @@ export interface SimulationResult {
   invalidated: number;
   /** Recovery keys that the server stored but the user never saw. */
   interrupted: number;
+  /** Scheduled vault keys, and expired messages that a copied device failed to decrypt from the server's recording. */
+  renewals: number;
+  forgotten: number;
   /** Messages that should have been readable but were not, and messages that were read but should not have been. */
   readonly faults: string[];
 }
 
 type Action = readonly [
-  /** This action is chosen if a random number from 0 to 99 is below this bound and at or above the previous action's bound. */
+  /** This action is chosen if a random number is below this bound and at or above the previous action's bound. */
   end: number,
   what: string,
   act: (user: SimulatedUser, device: E2eeDevice) => unknown,
@@ -82,7 +87,11 @@ const GROUPS = 2;
 const INTERRUPTED_OF = 5;
 const PER_PERSON = 2.5;
 const OFFLINE_STEPS_MAX = 25;
-const OFFLINE_MS_MAX: number = 120 * 86_400_000;
+const OFFLINE_MS_MAX: number = 120 * DAY_MS;
+const TIMER_DAYS = [0, 1, 1, 7, 365];
+const DAYS_MAX = 4;
+/** The manual promises that an expired message is protected after this many days. */
+const WINDOW_DAYS = 14;
 
 export class E2eeSimulation {
   readonly #server = new E2eeServer();
@@ -104,6 +113,8 @@ export class E2eeSimulation {
     survived: 0,
     invalidated: 0,
     interrupted: 0,
+    renewals: 0,
+    forgotten: 0,
     faults: [],
   };
   readonly #acts: readonly Action[] = [
@@ -120,6 +131,8 @@ export class E2eeSimulation {
     [94, 'makes a recovery code', (user, device) => this.#newRecovery(user, device)],
     [97, 'is away, and weeks pass', (_, device) => this.#leave(device)],
     [100, 'repeats a commit', (user) => this.#repeatCommit(user)],
+    [106, 'sets a timer', (user) => this.#setTimer(user)],
+    [114, 'days pass', () => this.#passDays(1 + this.#random.below(DAYS_MAX))],
   ];
   #steps = 0;
   #count = 0;
@@ -128,6 +141,7 @@ export class E2eeSimulation {
     this.#size = size;
     this.#random = createRandom(size.seed);
     this.#turns = new SeededScheduler(createRandom(-size.seed));
+    this.#server.hasForwardSecrecy = size.seed % 4 !== 0;
     if (size.trace !== undefined) this.#server.trace = size.trace;
   }
 
@@ -145,6 +159,7 @@ export class E2eeSimulation {
     for (const user of this.#users) await this.#firstDevice(user);
     for (let i = count; i < this.#size.devices; i++) await this.#newDevice(this.#anybody());
     for (let i = 0; i < GROUPS; i++) this.#groups.push(this.#server.createGroup(i + 1, users));
+    for (const log of this.#groups) log.timerMs = this.#random.pick(TIMER_DAYS) * DAY_MS;
     while (this.#steps++ < this.#size.steps) await this.#step();
     return this.#verify();
   }
@@ -152,7 +167,7 @@ export class E2eeSimulation {
   async #step(): Promise<void> {
     const user = this.#anybody();
     const device = this.#pickDevice(user);
-    const dice = this.#random.below(100);
+    const dice = this.#random.below(this.#acts.at(-1)?.[0] ?? 0);
     const [, what, act] = this.#acts.find(([end]) => dice < end) as Action;
     this.#size.trace?.(`${device.parts.deviceId}: ${what}`);
     await act(user, device);
@@ -257,7 +272,22 @@ export class E2eeSimulation {
 
   #leave(device: E2eeDevice): void {
     device.awayUntil = this.#steps + this.#random.below(OFFLINE_STEPS_MAX);
-    this.#server.nowMs += this.#random.below(OFFLINE_MS_MAX);
+    this.#server.advance(this.#random.below(OFFLINE_MS_MAX));
+  }
+
+  #setTimer(user: SimulatedUser): void {
+    const log = this.#server.logs.get(this.#random.pick(this.#listConversations(user)));
+    if (log !== undefined) log.timerMs = this.#random.pick(TIMER_DAYS) * DAY_MS;
+  }
+
+  /** The devices that are not away connect every day. The last day's work overlaps with the next steps. */
+  async #passDays(days: number): Promise<void> {
+    for (let day = 0; day < days; day++) {
+      await this.#turns.idle();
+      this.#server.advance(DAY_MS);
+      for (const device of this.#users.flatMap(({ devices }) => devices))
+        if (device.awayUntil <= this.#steps) device.port.online();
+    }
   }
 
   /** A member replays an earlier commit from this or another conversation. With the server's help, a removed member could do the same. */
@@ -305,6 +335,7 @@ export class E2eeSimulation {
     this.#outcome.passwordResets++;
     const isSame = user.recovery === undefined || this.#random.below(3) > 0;
     // The device must have the latest keys, because the reset deletes any that are waiting for it.
+    await this.#turns.idle();
     await checkKeys(device);
     const former = user.devices.splice(0);
     const lost = former.filter((each) => !isSame || each !== device);
@@ -364,8 +395,11 @@ export class E2eeSimulation {
     for (const { devices } of this.#users)
       for (const device of devices) {
         device.isLossy = false;
+        device.awayUntil = 0;
         device.port.online();
       }
+    // This takes longer than the rest of a run.
+    if (this.#size.seed % 4 === 1) await this.#verifyForwardSecrecy();
     for (const user of this.#users) {
       for (const device of user.devices) {
         await checkKeys(device);
@@ -389,9 +423,37 @@ export class E2eeSimulation {
           if (body === undefined) this.#outcome.closed++;
           else faults.push(`${device.parts.deviceId}, removed, opens ${id} ${sequence}`);
         }
+    this.#outcome.renewals = this.#server.recorded.entries.filter(
+      ({ name }) => name === 'renewal',
+    ).length;
     for (const { device } of this.#intruders) await device.port.stop();
     for (const { devices } of this.#users) for (const device of devices) await device.port.stop();
     return this.#outcome;
+  }
+
+  /** Skips the exceptions in the manual: shared secrets, chats that a user has left, and postponed renewals. */
+  async #verifyForwardSecrecy(): Promise<void> {
+    const { logs, recorded } = this.#server;
+    const formatSecret = (id: ConversationId, { content }: Message): string =>
+      `${id} ${content?.sealed?.kind} ${content?.sealed?.mlsEpoch}`;
+    const needed = new Set(
+      [...logs.values()].flatMap(({ id, rows }) => rows.map((row) => formatSecret(id, row))),
+    );
+    const expired = recorded.rows.filter((row) => !needed.has(formatSecret(row.id, row)));
+    await this.#passDays(WINDOW_DAYS);
+    await this.#turns.idle();
+    for (const { user, devices, recovery } of this.#users) {
+      if (recovery?.knownBy.has('wiped')) continue;
+      for (const id of new Set(expired.map((row) => row.id)))
+        for (const device of logs.get(id)?.members.has(user) ? devices : []) {
+          const opened = await decryptRecording(device, id);
+          const rows = expired.filter((row) => row.id === id).map(({ sequence }) => sequence);
+          const exposed = rows.filter((sequence) => opened.has(sequence));
+          const where = `${device.parts.deviceId} opens expired ${id}`;
+          this.#outcome.forgotten += rows.length - exposed.length;
+          this.#outcome.faults.push(...exposed.map((sequence) => `${where} ${sequence}`));
+        }
+    }
   }
 
   async #verifyReader(user: SimulatedUser, device: E2eeDevice, log: Log): Promise<void> {

@@ -26,7 +26,7 @@ interface VaultsOptions {
   readonly limits: { readonly vaultBytesMax: number };
 }
 
-const OF_DEVICE = /^(?:device|keys|capable)\/(.*)$/;
+const OF_DEVICE = /^(?:device|keys|capable|handover)\/(.*)$/;
 const PAGE_MAX = 200;
 const PAGE_BYTES_MAX: number = 384 * 1024;
 

@@ -27,11 +27,13 @@ import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
+import { formatHandoverName, HandoverKeys, type RenewalRecord } from './handover-keys.ts';
 import {
   RECORD,
   RECOVERY,
   RECOVERY_KEY,
   RENEW_MS,
+  RENEWAL,
   ROTATE,
   UNUSED,
   UNUSED_KEPT_MS,
@@ -49,6 +51,7 @@ import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
+import { VaultKeyRenewal } from './vault-key-renewal.ts';
 
 export interface DeviceRecord {
   readonly deviceKey: DeviceKey;
@@ -71,6 +74,9 @@ export interface DeviceRecord {
   /** True while another device may replace the keys, and false once they are in use. Undefined if not decided yet. */
   readonly isUnused?: boolean;
   readonly recovery?: RecoveryRecord;
+  readonly renewal?: RenewalRecord;
+  /** True if the keys that are being distributed exclude no device, so that the key packages remain valid. */
+  readonly isRenewing?: boolean | undefined;
   /**
    * The key packages that are published together with a new account key. They move to the vault only after the server has
    * accepted that key, because they would otherwise overwrite the packages of a device that wins the race.
@@ -103,10 +109,12 @@ const KEY_BYTES = 32;
 const TRIES_MAX = 5;
 
 export class AccountKeys {
+  readonly renewal: VaultKeyRenewal;
   readonly #options: AccountKeysOptions;
   readonly #vault: Vault;
   readonly #packages: OwnPackages;
   readonly #recovery: RecoveryKeys;
+  readonly #handover: HandoverKeys;
   readonly #queue = new SerialQueue();
   readonly #saves = new SerialQueue();
   #record: DeviceRecord | undefined;
@@ -126,6 +134,15 @@ export class AccountKeys {
       host: client.host,
       packagesMax,
     });
+    this.#handover = new HandoverKeys({
+      vault: this.#vault,
+      suite: groups.suite,
+      nowMs: () => client.host.nowMs(),
+      getDevice: () => this.#getDevice(),
+      getDeviceKey: () => this.#getRecord().deviceKey,
+      getRecord: () => this.renewal.record,
+      save: (renewal) => this.#save({ renewal }),
+    });
     this.#recovery = new RecoveryKeys({
       vault: this.#vault,
       suite: groups.suite,
@@ -139,6 +156,20 @@ export class AccountKeys {
         this.#getRecord().deviceKey.publicKey,
         ...(await this.#listRecipients()).map(({ sealed }) => toBase64(readDeviceKey(sealed))),
       ],
+    });
+    this.renewal = new VaultKeyRenewal({
+      client,
+      vault: this.#vault,
+      packages: this.#packages,
+      recovery: this.#recovery,
+      getRecord: () => this.#record,
+      save: (change) => this.#save(change),
+      isRotationDue: () => this.isRotationDue,
+      withKeys: (action) =>
+        this.#queue.run(() => this.#check().then(() => action(this.#requireUnlocked()))),
+      check: () => this.#check(),
+      distribute: () => this.#distribute(),
+      sendKeysToAll: () => this.#sendKeysToAll(),
     });
   }
 
@@ -160,12 +191,21 @@ export class AccountKeys {
 
   /** Whether a key package was created before the account rotated its keys. */
   isOutdated({ keyNumber }: OwnPackage): boolean {
-    return keyNumber < this.keyNumber;
+    return keyNumber < this.rotatedKeyNumber;
   }
 
   /** The number of the newest vault key, or 0 if there is none. */
   get keyNumber(): number {
     return this.#record?.secrets?.vaultKeys[0]?.number ?? 0;
+  }
+
+  /** The number of the newest vault key that excluded a device. Scheduled keys need no new commits or key packages. */
+  get rotatedKeyNumber(): number {
+    return Math.max(0, ...this.#vaultKeys.map(({ number, renews }) => renews ?? number));
+  }
+
+  get #vaultKeys(): Secrets['vaultKeys'] {
+    return this.#record?.secrets?.vaultKeys ?? [];
   }
 
   /** The newest vault key. Undefined while this device is locked. */
@@ -255,6 +295,8 @@ export class AccountKeys {
   }
 
   async write(name: string, bytes: Bytes, version: number): Promise<number> {
+    // The other devices must receive a scheduled key before anything is encrypted with it.
+    if (this.#record?.isRenewing) await this.check();
     const [newest] = this.#getSecrets().vaultKeys;
     if (newest === undefined) throw lockedError();
     return this.#vault.put(name, await encryptEntry(name, bytes, newest), version);
@@ -420,7 +462,12 @@ export class AccountKeys {
       const secrets = this.#requireUnlocked();
       const number = (secrets.vaultKeys[0]?.number ?? 0) + 1;
       const vaultKeys = [{ number, key: toBase64(randomBytes(KEY_BYTES)) }, ...secrets.vaultKeys];
-      const change = { isChanging: true, isAlone: when === 'alone', recipients: [] };
+      const change = {
+        isChanging: true,
+        isRenewing: undefined,
+        isAlone: when === 'alone',
+        recipients: [],
+      };
       await this.#save({ secrets: { ...secrets, vaultKeys }, ...change });
       await this.#distribute();
     });
@@ -437,6 +484,8 @@ export class AccountKeys {
     const [keys, device] = [this.#entryName('keys'), this.#entryName('device')];
     const capable = this.#entryName('capable');
     const names = [keys, device, capable, RECOVERY, RECOVERY_KEY, PACKAGES, ROTATE];
+    const handover = formatHandoverName(this.#getDevice());
+    if (this.renewal.isEnabled || this.renewal.record !== undefined) names.push(handover, RENEWAL);
     let found: ReadonlyMap<string, VaultEntry> = await this.#vault.read(...names);
     // Tells the server that this device can be linked, so that it is no reason to start chats in plaintext.
     if (!client.isOptional() && !found.has(capable))
@@ -448,7 +497,16 @@ export class AccountKeys {
     // Another device rotated the keys and did not share them with this device.
     const isLeftOut = packages !== undefined && readKeyNumber(packages.sealed) > this.keyNumber;
     this.#isLocked = secrets?.publicKey !== own.accountKey || isLeftOut;
-    if (this.#isLocked) await this.#recovery.observe(found);
+    this.renewal.observe(found);
+    // A device that was left out publishes its key too, so that it receives the next vault key.
+    if (secrets?.publicKey === own.accountKey && this.renewal.isEnabled) {
+      const account = toAccount(client.me(), secrets);
+      const publishing = this.#handover.publish(account, this.keyNumber, found.get(handover));
+      await publishing.catch(ignorePermanent);
+      await this.#handover.recordExposure(found.get(keys));
+    }
+    // The recovery key of a restored vault must keep its old vault keys until the entries have been replaced.
+    if (this.#isLocked || this.renewal.isRestored) await this.#recovery.observe(found);
     else {
       const signed = found.get(device);
       const isChanging = this.#record?.isChanging === true;
@@ -492,10 +550,20 @@ export class AccountKeys {
     const { deviceKey, secrets, code } = this.#getRecord();
     const open = (device: DeviceIdentity): Promise<Handover | undefined> =>
       decryptHandover(device, deviceKey, entry.sealed, this.#suite);
-    const more = await open(this.#getDevice());
+    let more = await open(this.#getDevice());
+    for (const key of this.renewal.record?.handoverKeys ?? [])
+      more ??= await decryptHandover(this.#getDevice(), key, entry.sealed, this.#suite);
     if (more !== undefined && more.privateKey === secrets?.privateKey) {
-      const vaultKeys = mergeKeys((await this.#receive(more)).vaultKeys, secrets.vaultKeys);
-      if (vaultKeys.length === secrets.vaultKeys.length) return false;
+      const received = (await this.#receive(more)).vaultKeys;
+      // Keys may have been created or deleted while the entry was being decrypted.
+      const isRenewed = this.renewal.record?.accountKey === secrets.publicKey;
+      const held = isRenewed ? this.#vaultKeys : secrets.vaultKeys;
+      const { oldestKey = 0 } = this.renewal.record ?? {};
+      const vaultKeys = mergeKeys(
+        received.filter(({ number }) => number >= oldestKey),
+        held,
+      );
+      if (vaultKeys.length === held.length) return false;
       await this.#save({ secrets: { ...secrets, vaultKeys }, recipients: [] });
       return true;
     }
@@ -526,16 +594,47 @@ export class AccountKeys {
   async #distribute(): Promise<void> {
     const { userId } = this.#getDevice();
     const recipients = await this.#listRecipients();
-    const found = await this.#retry(() => this.#recovery.update('rotation'));
+    // A renewal excludes no device, so it must not retire a recovery key that is being created.
+    const mode = this.#record?.isRenewing ? 'check' : 'rotation';
+    const found = await this.#retry(() => this.#recovery.update(mode));
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
-    for (const entry of recipients) {
-      const device = { userId, deviceId: parseDeviceId(entry) };
-      await this.#sendKeys(device, entry.sealed, this.#getSecrets());
+    if (this.renewal.isEnabled) await this.#sendKeysToAll();
+    else
+      for (const entry of recipients) {
+        const device = { userId, deviceId: parseDeviceId(entry) };
+        await this.#sendKeys(device, entry.sealed, this.#getSecrets());
+      }
+    const secrets = this.#getSecrets();
+    if (this.#record?.isRenewing === true) {
+      await this.#packages.store([], secrets.vaultKeys, secrets.publicKey);
+      return this.#save({ isChanging: false, isRenewing: undefined });
     }
-    const account = toAccount(userId, this.#getSecrets());
-    await this.#packages.generate(account, this.#getSecrets().vaultKeys, 'all');
+    await this.#packages.generate(toAccount(userId, secrets), secrets.vaultKeys, 'all');
     await this.#finishRotation();
     await this.#save({ isChanging: false });
+  }
+
+  /**
+   * A renewal can overlap with another key change, and the two then overwrite each other's entries. Each device reads
+   * its own entry last, so at least one of them finds the other's key, and sends both.
+   */
+  #sendKeysToAll(): Promise<void> {
+    const own = this.#getDevice();
+    return this.#retry(async () => {
+      // Keys that arrive later may exclude a device in this list.
+      const secrets = this.#getSecrets();
+      const account = toAccount(own.userId, secrets);
+      for (const entry of await this.#listRecipients()) {
+        const device = { ...own, deviceId: parseDeviceId(entry) };
+        if (device.deviceId === own.deviceId) continue;
+        const key = await this.#handover.findRecipientKey(account, device, entry.sealed);
+        await this.#sendKeys(device, key, secrets);
+      }
+      const name = this.#entryName('keys');
+      await this.#adopt((await this.#vault.read(name)).get(name));
+      if (this.#vaultKeys.length > secrets.vaultKeys.length)
+        throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+    });
   }
 
   /** Returns the entries of the devices that may receive new keys. */
@@ -614,7 +713,7 @@ export class AccountKeys {
     if (first !== undefined) await this.#packages.store(first.privateKeys, vaultKeys, publicKey);
     if (this.#record?.firstPackages !== undefined) await this.#save({ firstPackages: undefined });
     const nowMs = this.#options.client.host.nowMs();
-    const name = `${publicKey} ${vaultKeys[0]?.number}`;
+    const name = `${publicKey} ${this.rotatedKeyNumber}`;
     const published = this.#record?.told;
     const isPublished = published?.name === name && Math.abs(nowMs - published.timeMs) < RENEW_MS;
     if (isPublished && !this.#packages.isLow(left)) return;

@@ -61,6 +61,8 @@ interface StoredRing {
   readonly ring: SerializedRing;
   /** True if the vault is missing data that only this device can provide. */
   readonly isOwed: boolean;
+  /** See `KeyRing.floor`. */
+  readonly floor?: Sequence;
 }
 
 /**
@@ -167,7 +169,7 @@ export class CommitChain {
    * derive the secret.
    */
   get isLeafStale(): boolean {
-    return (this.#ring?.leafKeyNumber ?? 1) < this.#options.account.keyNumber;
+    return (this.#ring?.leafKeyNumber ?? 1) < this.#options.account.rotatedKeyNumber;
   }
 
   /**
@@ -235,6 +237,49 @@ export class CommitChain {
     });
   }
 
+  /** Returns the current ring, which the caller must not modify. */
+  getRing(): Promise<KeyRing> {
+    return this.#queue.run(() => this.#open());
+  }
+
+  /** True if the vault is missing data that only this device can provide. */
+  get needsShare(): boolean {
+    return this.#needsShare;
+  }
+
+  /** Returns the key package with which a commit added this account, if the account still has its private keys. */
+  async findPackage(commit: Sequence): Promise<OwnPackage | undefined> {
+    const row = await this.#getRow(commit);
+    return row && findInvitation(row, this.#options.groups, this.#options.account);
+  }
+
+  /** Merges the vault's ring and this device's. With `rewrite`, also encrypts the entry with the newest vault key. */
+  syncVault(rewrite = false): Promise<void> {
+    return this.#queue.run(async () => {
+      const ring = await this.#open();
+      const isReadable = await this.#readVault(ring, true);
+      // Another device may be able to read the entry.
+      if (!isReadable && ring.size === 0) return;
+      if (rewrite || this.#needsShare || (isReadable && ring.size > this.#vaultSize))
+        await this.#share(ring);
+      await this.#save(ring);
+    });
+  }
+
+  /** See `KeyRing.deleteSecrets`. Does nothing if the server has been restored since the conversation had `epoch`. */
+  deleteSecrets(epoch: number, commits: readonly Sequence[], floor: Sequence): Promise<void> {
+    return this.#queue.run(async () => {
+      const ring = await this.#open();
+      await this.#readVault(ring, false);
+      if (ring.epoch !== epoch) return;
+      ring.deleteSecrets(commits, floor);
+      this.#needsShare = true;
+      await this.#save(ring);
+      await this.#share(ring);
+      await this.#save(ring);
+    });
+  }
+
   /** Allows unreachable commits to be retried, after the device has been linked or the server has become reachable. */
   allowRetry(): void {
     this.#unreachable.clear();
@@ -261,6 +306,7 @@ export class CommitChain {
   async #load(): Promise<KeyRing> {
     const kept = await this.#options.shelf.read<StoredRing>('ring', this.#options.id);
     const ring = new KeyRing(kept?.ring);
+    ring.floor = kept?.floor ?? 0;
     this.#needsShare = kept?.isOwed ?? false;
     this.#vaultSize = ring.size;
     this.#ring = ring;
@@ -281,6 +327,7 @@ export class CommitChain {
         ring.remove(commit);
       }
     ring.setEpoch(epoch);
+    ring.floor = 0;
     this.#unreachable.clear();
   }
 
@@ -441,13 +488,14 @@ export class CommitChain {
     onMembers(users, sequence, timeMs);
   }
 
-  async #readVault(ring: KeyRing, withPackages: boolean): Promise<void> {
+  /** Returns false if the vault has no entry that this device can decrypt. */
+  async #readVault(ring: KeyRing, withPackages: boolean): Promise<boolean> {
     const { account, id } = this.#options;
     const { version, bytes } = await account.read(`c/${id}`, withPackages);
     this.#vaultVersion = version;
     if (bytes === undefined) {
       this.#vaultSize = 0;
-      return;
+      return false;
     }
     const kept = new KeyRing(JSON.parse(new TextDecoder().decode(bytes)) as SerializedRing);
     const epoch = Math.max(ring.epoch, kept.epoch);
@@ -456,6 +504,7 @@ export class CommitChain {
     ring.join(kept.serialize());
     this.#vaultSize = kept.size;
     if (last !== undefined) this.#announceNewReaders(ring, last);
+    return true;
   }
 
   /**
@@ -494,7 +543,11 @@ export class CommitChain {
 
   async #save(ring: KeyRing): Promise<void> {
     const { shelf: store, client, id } = this.#options;
-    const storedRing: StoredRing = { ring: ring.serialize(), isOwed: this.#needsShare };
+    const storedRing: StoredRing = {
+      ring: ring.serialize(),
+      isOwed: this.#needsShare,
+      ...(ring.floor > 0 && { floor: ring.floor }),
+    };
     // Until the first commit has been accepted, it can still lose the race against a plaintext message.
     const encrypted = ring.size > 0 ? [[['sealed', id], true] as const] : [];
     await store.write([['ring', id], storedRing], ...encrypted);

@@ -6,6 +6,7 @@
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
 import type {
+  Body,
   Commit,
   ConversationResource,
   Member,
@@ -20,6 +21,7 @@ import { type ChainOptions, CommitChain, formatPosition } from './commit-chain.t
 import { getVerifiedPeer } from './direct-peer.ts';
 import type { Account, Group } from './group.ts';
 import type { OwnCommitSecrets } from './group-commit.ts';
+import { SecretLifetimes } from './secret-lifetimes.ts';
 import { type Bytes, randomBytes } from './suite.ts';
 
 export interface CommitSecret {
@@ -81,6 +83,7 @@ const RACES: ReadonlySet<Reason> = new Set<Reason>([
 
 export class ConversationKeys {
   readonly chain: CommitChain;
+  readonly lifetimes: SecretLifetimes;
   readonly #options: ConversationKeysOptions;
   /** Key packages claimed for the commit currently being attempted. */
   readonly #claimed = new Map<UserId, Bytes>();
@@ -88,6 +91,7 @@ export class ConversationKeys {
   constructor(options: ConversationKeysOptions) {
     this.#options = options;
     this.chain = new CommitChain(options);
+    this.lifetimes = new SecretLifetimes(options.client, options.id);
   }
 
   /**
@@ -110,6 +114,20 @@ export class ConversationKeys {
     }, onWait);
     if (sealer !== undefined) this.#rejectForgedDirect();
     return sealer;
+  }
+
+  /** Like `getSecret`. With forward secrecy, it first commits if the body's lifetime does not fit the current secret. */
+  async getSecretFor(
+    body: Body,
+    { refusal, onWait }: EncryptOptions,
+    isOutdated: boolean,
+  ): Promise<CommitSecret | undefined> {
+    const current = await this.getSecret(isOutdated || refusal !== undefined, onWait);
+    if (current === undefined || !this.#options.account.renewal.isEnabled) return current;
+    // A failure only keeps a secret for longer, so it must not block the message.
+    if (await this.lifetimes.fits(current.commit, body).catch(() => true)) return current;
+    await this.renew().catch(() => undefined);
+    return this.getSecret(true, onWait);
   }
 
   /** The UI does not show a member list for a DM, so the conversation ID is the only proof of who can read it. */

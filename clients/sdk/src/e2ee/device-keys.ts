@@ -146,10 +146,11 @@ export function decodeHandover(open: Uint8Array): Handover {
   return JSON.parse(new TextDecoder().decode(toUnshared(open))) as Handover;
 }
 
-/** Returns the union of both key lists, newest first. */
+/** Returns the union of both key lists, newest first. A removed device may have a scheduled key, so a rotation wins a tie. */
 export function mergeKeys(a: readonly VaultKey[], b: readonly VaultKey[]): VaultKey[] {
   const more = b.filter(({ key }) => a.every((each) => each.key !== key));
-  return [...a, ...more].sort((x, y) => y.number - x.number || (x.key < y.key ? -1 : 1));
+  const rank = ({ number, renews }: VaultKey): number => 2 * number + (renews ? 0 : 1);
+  return [...a, ...more].sort((x, y) => rank(y) - rank(x) || (x.key < y.key ? -1 : 1));
 }
 
 function buildLabel(kind: string, { userId, deviceId, code = '' }: DeviceIdentity): Bytes {

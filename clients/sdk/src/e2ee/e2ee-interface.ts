@@ -193,6 +193,8 @@ export interface E2eeClient {
   isOffered(): boolean | undefined;
   /** Whether encryption is opt-in per conversation. */
   isOptional(): boolean;
+  /** Whether the server asks devices to delete the keys of expired messages. */
+  hasForwardSecrecy?(): boolean;
   /** True if writes reach only memory, so that new keys would be lost when the client stops. */
   hasStorageFailed?(): boolean;
   /** Waits for a connection if the client is disconnected. */

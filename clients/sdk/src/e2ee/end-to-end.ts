@@ -24,6 +24,7 @@ import type {
 } from './e2ee-interface.ts';
 import { EncryptedSet } from './encrypted-set.ts';
 import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
+import { ForwardSecrecy } from './forward-secrecy.ts';
 import { Groups } from './group.ts';
 import { listKeyHolders, removeOtherKeyHolders, rotateKeys } from './key-holders.ts';
 import { KnownKeys } from './known-keys.ts';
@@ -48,6 +49,7 @@ interface CryptoContext {
   readonly seal: MessageCipher;
   readonly places: ReplayDetector;
   readonly renewals: Renewals;
+  readonly forward: ForwardSecrecy;
   /** Conversations that have ever been encrypted, regardless of what the server reports. */
   readonly sealed: EncryptedSet;
 }
@@ -155,9 +157,12 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (opened.account.account === undefined) this.#waiting.add(id);
     else this.#repair(id, keys);
     const sources = { ...opened, id, client: this.#getClient(), chain: keys.chain };
-    return Promise.all(
+    const bodies = await Promise.all(
       rows.map((row, i) => decryptRow(row, secrets.get(commits[i] ?? 0), sources)),
     );
+    if (opened.account.renewal.isEnabled)
+      this.#runDetached(() => opened.forward.secrets.recordRows(id, rows, bodies));
+    return bodies;
   }
 
   async findLost(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly number[]> {
@@ -328,10 +333,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (isSealed) await this.#waitForKeys(opened.account);
     const keys = this.#getKeys(id, opened);
     const isOutdated = isSealed && client.conversation(id)?.encryption !== 'mls';
-    const sealer = await keys.getSecret(
-      isOutdated || sealing.refusal !== undefined,
-      sealing.onWait,
-    );
+    const sealer = await keys.getSecretFor(body, sealing, isOutdated);
     const own = opened.account.account;
     if (sealer === undefined || own === undefined) {
       // Never fall back to plaintext, regardless of what the server reports.
@@ -403,6 +405,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       this.#isApproved ||= wasLocked && opened.account.account !== undefined;
       if (this.#isApproved) for (const id of await listEncrypted(this.#call)) this.#waiting.add(id);
       this.#isApproved = false;
+      this.#runDetached(() => opened.forward.run());
       if (opened.account.account !== undefined) await opened.renewals.run();
       if (this.#getClient().isOffered() === true) await this.#encrypted.share();
     } catch (error) {
@@ -581,7 +584,10 @@ class Encryption implements EndToEnd, EncryptionPort {
       renew: (id) => this.#getKeys(id, opened).renew(),
     });
     const places = new ReplayDetector();
-    const opened = { groups, shelf: store, account, known, seal, places, sealed, renewals };
+    const shared = { shelf: store, account, seal, renewals };
+    const getKeys = (id: ConversationId): ConversationKeys => this.#getKeys(id, opened);
+    const forward = new ForwardSecrecy({ ...shared, client, getKeys });
+    const opened: CryptoContext = { ...shared, groups, known, places, sealed, forward };
     this.#opened = opened;
     return opened;
   }

@@ -88,10 +88,17 @@ const BYTES_MAX: number = 186 * 1024;
 const DROPPED_AT_ONCE = 100;
 /** When the vault entry is full, older records of added members are dropped before any secrets are. */
 const ADDITIONS_KEPT = 4;
+/**
+ * Replaces a deleted secret. The commit stays in the ring, because it ends the validity of the preceding secret. Older
+ * SDKs keep the value, and cannot use it as a key.
+ */
+const DELETED = '';
 
 export class KeyRing {
   /** The conversation's epoch, or 0 if not known yet. */
   epoch = 0;
+  /** Group states through this commit could derive a deleted secret, so they are rejected. It is not stored in the vault. */
+  floor = 0;
   readonly #secrets = new Map<Sequence, Secret>();
   readonly #users = new Map<UserId, KeySince[]>();
   #heads: GroupHead[] = [];
@@ -140,7 +147,22 @@ export class KeyRing {
 
   getSecret(commit: Sequence): Bytes | undefined {
     const held = this.#secrets.get(commit);
-    return held === undefined ? undefined : fromBase64(held.secret);
+    return held === undefined || held.secret === DELETED ? undefined : fromBase64(held.secret);
+  }
+
+  isDeleted(commit: Sequence): boolean {
+    return this.#secrets.get(commit)?.secret === DELETED;
+  }
+
+  /** Also deletes the group states and own commits through `floor`. No merge restores any of them. */
+  deleteSecrets(commits: readonly Sequence[], floor: Sequence): void {
+    for (const commit of commits) {
+      const held = this.#secrets.get(commit);
+      if (held !== undefined) this.#secrets.set(commit, { ...held, secret: DELETED });
+    }
+    this.floor = Math.max(this.floor, floor);
+    this.#heads = this.#heads.filter(({ commit }) => commit > this.floor);
+    this.#ownCommits = this.#ownCommits.filter(({ base }) => base >= this.floor);
   }
 
   /** Returns the timestamp of a known commit. */
@@ -218,7 +240,8 @@ export class KeyRing {
     const isPast = this.#heads.some(
       ({ chain, commit }) => chain === made.chain && commit > made.base,
     );
-    if (isPast || this.findOwnCommit(made.clientMessageId) !== undefined) return;
+    if (isPast || made.base < this.floor || this.findOwnCommit(made.clientMessageId) !== undefined)
+      return;
     this.#ownCommits.push(made);
     this.#ownCommits.sort((a, b) => a.base - b.base);
     this.#ownCommits = this.#ownCommits.slice(-MADE_MAX);
@@ -249,7 +272,12 @@ export class KeyRing {
     for (;;) {
       const form = { ...rest, ends: this.#heads, made: this.#ownCommits };
       if (JSON.stringify(form).length <= BYTES_MAX) return form;
-      if (this.#heads.length > 1) this.#heads = this.#heads.slice(1);
+      // The first of several consecutive deleted secrets is enough to end the preceding secret's validity.
+      const needed = secrets.filter(
+        (each, i) => each[1] !== DELETED || secrets[i - 1]?.[1] !== DELETED,
+      );
+      if (needed.length < secrets.length) secrets.splice(0, secrets.length, ...needed);
+      else if (this.#heads.length > 1) this.#heads = this.#heads.slice(1);
       else if (this.#ownCommits.length > 1) this.#ownCommits = this.#ownCommits.slice(1);
       else if (additions.length > ADDITIONS_KEPT)
         additions.splice(0, additions.length - ADDITIONS_KEPT);
@@ -267,7 +295,7 @@ export class KeyRing {
 
   #advanceHead(end: GroupHead): void {
     const known = this.#heads.find(({ chain }) => chain === end.chain);
-    if (known !== undefined && known.commit >= end.commit) return;
+    if (end.commit <= this.floor || (known !== undefined && known.commit >= end.commit)) return;
     this.#heads = [...this.#heads.filter((each) => each !== known), end]
       .sort((a, b) => a.commit - b.commit)
       .slice(-ENDS_MAX);

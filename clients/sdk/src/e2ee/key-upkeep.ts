@@ -1,5 +1,5 @@
 /** The names and intervals of key maintenance. `standby.ts` needs them without the cryptography. */
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 
 export const RECORD = ['account'] as const;
 export const RECOVERY = 'recovery';
@@ -10,6 +10,8 @@ export const ROTATE = 'rotate';
 export const UNUSED = 'unused';
 /** Keeps two devices from replacing each other's unused keys at every start. */
 export const UNUSED_KEPT_MS: number = DAY_MS;
+/** See `vault-key-renewal.ts`. */
+export const RENEWAL = 'renewal';
 export const RENEW_MS: number = 90 * DAY_MS;
 /** The server keeps only the newest packages. */
 export const PACKAGES_MAX = 100;

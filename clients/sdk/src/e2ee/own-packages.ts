@@ -8,7 +8,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { getReason } from '../protocol/errors.ts';
 import { encodeJson } from './device-keys.ts';
 import type { Account, Groups, PackageKeys } from './group.ts';
-import { arePackagesLow } from './key-upkeep.ts';
+import { arePackagesLow, DAY_MS } from './key-upkeep.ts';
 import type { Bytes } from './suite.ts';
 import {
   type Call,
@@ -20,7 +20,6 @@ import {
 } from './vault.ts';
 
 export const PACKAGES = 'packages';
-const DAY_MS = 86_400_000;
 /** How long a key package can be claimed for. Each device creates new packages well before they expire. */
 const GOOD_MS: number = 2 * 365 * DAY_MS;
 /** By the time a package is dropped, all devices know about the claim that used it. */
@@ -44,7 +43,12 @@ interface OwnPackagesOptions {
   readonly packagesMax: number;
 }
 
-type StoredPackage = readonly [ref: string, initKey: string, leafKey: string, keyNumber: number];
+export type StoredPackage = readonly [
+  ref: string,
+  initKey: string,
+  leafKey: string,
+  keyNumber: number,
+];
 
 export interface PackageBatch {
   /** The fields of `Keys.Put`. */
@@ -83,29 +87,37 @@ export class OwnPackages {
     this.#packages = kept.map(decodePackage);
   }
 
-  /** `all` creates enough packages to displace all existing ones. `reset` creates packages for a new account key. */
+  /**
+   * `all` creates enough packages to displace all existing ones. `reset` creates packages for a new account key. `last`
+   * replaces only the last-resort package. The private keys in `restored` are stored too.
+   */
   async generate(
     account: Account,
     keys: readonly VaultKey[],
-    which: 'more' | 'all' | 'reset',
+    which: 'more' | 'all' | 'reset' | 'last',
+    restored: readonly StoredPackage[] = [],
   ): Promise<void> {
     const [newest] = keys;
     if (newest === undefined) return;
-    const { request, privateKeys } = await this.createBatch(
-      account,
-      newest.number,
-      which === 'all',
+    const count = which === 'all' ? this.#options.packagesMax : which === 'last' ? 0 : undefined;
+    const { request, privateKeys } = await this.createBatch(account, newest.number, count);
+    await this.store(
+      [...restored, ...privateKeys],
+      keys,
+      which === 'reset' ? undefined : request.accountKey,
     );
-    await this.store(privateKeys, keys, which === 'reset' ? undefined : request.accountKey);
     await this.#options.call('Keys.Put', {
       ...request,
       ...(which === 'reset' ? { replace: true } : {}),
     });
   }
 
-  async createBatch(account: Account, keyNumber: number, isFull = false): Promise<PackageBatch> {
-    const { groups, host, packagesMax } = this.#options;
-    const count = isFull ? packagesMax : Math.ceil(packagesMax / 3);
+  async createBatch(
+    account: Account,
+    keyNumber: number,
+    count: number = Math.ceil(this.#options.packagesMax / 3),
+  ): Promise<PackageBatch> {
+    const { groups, host } = this.#options;
     const endTimeMs = Math.max(host.nowMs(), Date.now()) + GOOD_MS;
     const made: { open: Bytes; keys: PackageKeys }[] = [];
     for (let i = 0; i <= count; i++) made.push(await groups.createPackage(account, endTimeMs));
@@ -116,11 +128,15 @@ export class OwnPackages {
     };
   }
 
-  /** If `accountKey` is given, overwrites the packages of another key only while `accountKey` is the published one. */
+  /**
+   * If `accountKey` is given, overwrites the packages of another key only while `accountKey` is the published one.
+   * `deleted` lists Base64 references.
+   */
   async store(
     made: readonly StoredPackage[],
     keys: readonly VaultKey[],
     accountKey: string | undefined,
+    deleted: readonly string[] = [],
   ): Promise<void> {
     const { vault, call } = this.#options;
     for (let tries = 1; ; tries++) {
@@ -128,7 +144,9 @@ export class OwnPackages {
       await this.take(entry, keys);
       const isForeign = entry !== undefined && entry.version !== this.#version;
       if (isForeign && accountKey !== undefined) await call('Keys.Put', { accountKey });
-      const kept = [...this.#packages.map(encodePackage), ...made].slice(-KEPT_MAX);
+      const kept = [...this.#packages.map(encodePackage), ...made]
+        .filter(([ref]) => !deleted.includes(ref))
+        .slice(-KEPT_MAX);
       const sealed = await encryptEntry(PACKAGES, encodeJson(kept), keys[0] as VaultKey);
       try {
         this.#version = await vault.put(PACKAGES, sealed, entry?.version ?? 0);
@@ -141,7 +159,7 @@ export class OwnPackages {
   }
 }
 
-function encodePackage({ ref, initKey, leafKey, keyNumber }: OwnPackage): StoredPackage {
+export function encodePackage({ ref, initKey, leafKey, keyNumber }: OwnPackage): StoredPackage {
   return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];
 }
 

@@ -114,7 +114,11 @@ export function readCoverage(sealed: Bytes): KeyCoverage | undefined {
 }
 
 export function getCoverage(vaultKeys: readonly VaultKey[]): KeyCoverage {
-  return [vaultKeys[0]?.number ?? 0, vaultKeys.length];
+  const newest = vaultKeys[0]?.number ?? 0;
+  if (vaultKeys.every(({ renews }) => renews === undefined)) return [newest, vaultKeys.length];
+  // Deleted keys count too. Otherwise, a device that still has them would consider the entry incomplete.
+  const held = new Set(vaultKeys.map(({ number }) => number));
+  return [newest, vaultKeys.length + newest - held.size];
 }
 
 function toVaultKey({ code, userId }: RecoveryCode): VaultKey {

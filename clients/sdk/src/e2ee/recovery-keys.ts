@@ -193,6 +193,13 @@ export class RecoveryKeys {
     }
   }
 
+  /** False if a rotation would retire the recovery key. Call this after `update`. */
+  async survivesRotation(): Promise<boolean> {
+    const { key, seen, retired = [] } = this.#options.getRecord();
+    if (seen === undefined || retired.includes(seen)) return true;
+    return key !== undefined && this.#maySurvive(key);
+  }
+
   getState(found: Entries, isLocked: boolean): RecoveryState {
     const { key, retired = [] } = this.#options.getRecord();
     const [entry, packages] = [found.get(RECOVERY), found.get(PACKAGES)];

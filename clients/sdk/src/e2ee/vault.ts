@@ -7,12 +7,18 @@
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { Bytes } from './suite.ts';
+import { ClientError } from '../protocol/errors.ts';
 import type { MethodCall } from '../protocol/server-calls.ts';
 
 export interface VaultKey {
   readonly number: number;
   /** Base64-encoded. */
   readonly key: string;
+  /**
+   * Set if the key was created on schedule and for the same devices. It is the number of the latest key that excluded
+   * a device.
+   */
+  readonly renews?: number;
 }
 
 export interface VaultEntry {
@@ -28,6 +34,7 @@ const NONCE_BYTES = 12;
 const HEAD_BYTES: number = 1 + 4 + NONCE_BYTES;
 /** The maximum number of pages to fetch when listing entries. Real accounts never exceed this limit. */
 const PAGES_MAX = 100;
+const ALL_PAGES_MAX = 10_000;
 
 interface VaultResponse {
   readonly entries?: readonly {
@@ -52,17 +59,35 @@ export class Vault {
 
   async list(prefix: string): Promise<VaultEntry[]> {
     const found: VaultEntry[] = [];
+    await this.#visit(prefix, PAGES_MAX, (entry) => found.push(entry));
+    return found;
+  }
+
+  /** Maps the name of every entry with this prefix to the number of its vault key. Never returns a partial list. */
+  async listKeyNumbers(prefix: string): Promise<Map<string, number>> {
+    const found = new Map<string, number>();
+    const add = ({ name, sealed }: VaultEntry): unknown => found.set(name, readKeyNumber(sealed));
+    if (await this.#visit(prefix, ALL_PAGES_MAX, add)) return found;
+    throw new ClientError('QUOTA_EXCEEDED', 'the vault has too many entries to list');
+  }
+
+  /** Returns false if more pages remain. */
+  async #visit(
+    prefix: string,
+    pagesMax: number,
+    onEntry: (entry: VaultEntry) => unknown,
+  ): Promise<boolean> {
     let pageToken = '';
-    for (let page = 0; page < PAGES_MAX; page++) {
+    for (let page = 0; page < pagesMax; page++) {
       const answer = await this.#call<VaultResponse>('Keys.GetVault', {
         prefix,
         ...(pageToken === '' ? {} : { pageToken }),
       });
-      found.push(...parseEntries(answer).values());
+      for (const entry of parseEntries(answer).values()) onEntry(entry);
       pageToken = answer.nextPageToken ?? '';
-      if (pageToken === '') break;
+      if (pageToken === '') return true;
     }
-    return found;
+    return false;
   }
 
   /**

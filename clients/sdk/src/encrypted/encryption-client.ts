@@ -71,6 +71,10 @@ export class EncryptionClient implements E2eeClient {
     return isEncryptionOptional(this.#context.client.account.features.get());
   }
 
+  hasForwardSecrecy(): boolean {
+    return this.#context.client.account.features.get()?.has('forwardSecrecy') === true;
+  }
+
   hasStorageFailed(): boolean {
     return !this.#context.store.isSaved;
   }

@@ -1,0 +1,103 @@
+/**
+ * Short-lived keys to which other devices encrypt new vault keys. A device's own key never changes, so it would open
+ * every `keys/…` entry that the server ever stored, including vault keys that the device has since deleted.
+ */
+import { fromBase64, toBase64 } from '../media/bytes.ts';
+import {
+  buildSignedEntry,
+  createDeviceKey,
+  decryptHandover,
+  type DeviceIdentity,
+  type DeviceKey,
+  readDeviceKey,
+  verifySignedEntry,
+} from './device-keys.ts';
+import type { Account } from './group.ts';
+import type { Bytes, Suite } from './suite.ts';
+import type { Vault, VaultEntry } from './vault.ts';
+
+/** A device's state for forward secrecy. A reset of the account's keys discards it. */
+export interface RenewalRecord {
+  readonly accountKey: string;
+  /** Newest first. */
+  readonly handoverKeys: readonly DeviceKey[];
+  /** The newest vault key when the newest handover key was created, and that time. */
+  readonly keyNumber: number;
+  readonly sinceMs: number;
+  /** Vault keys with lower numbers have been deleted, and are not accepted again. */
+  readonly oldestKey?: number;
+  /** The newest vault key that the device's own key opens, along with the group states and key packages of that time. */
+  readonly exposedKey?: number;
+}
+
+interface HandoverKeysOptions {
+  readonly vault: Vault;
+  readonly suite: Suite;
+  nowMs(): number;
+  getDevice(): DeviceIdentity;
+  getDeviceKey(): DeviceKey;
+  getRecord(): RenewalRecord | undefined;
+  save(record: RenewalRecord): Promise<void>;
+}
+
+/** Earlier keys are needed only for handovers that were in flight when a key was replaced. */
+const KEYS_MAX = 8;
+
+export class HandoverKeys {
+  readonly #options: HandoverKeysOptions;
+
+  constructor(options: HandoverKeysOptions) {
+    this.#options = options;
+  }
+
+  /** Publishes this device's handover key, and replaces it after each new vault key. `entry` is the published one. */
+  async publish(account: Account, keyNumber: number, entry: VaultEntry | undefined): Promise<void> {
+    const { vault, suite } = this.#options;
+    const former = this.#options.getRecord();
+    const held = former?.handoverKeys ?? [];
+    const key = (former?.keyNumber === keyNumber && held[0]) || (await createDeviceKey(suite));
+    if (key !== held[0])
+      await this.#options.save({
+        ...former,
+        accountKey: toBase64(account.publicKey),
+        handoverKeys: [key, ...held].slice(0, KEYS_MAX),
+        keyNumber,
+        sinceMs: this.#options.nowMs(),
+      });
+    const device = this.#options.getDevice();
+    const identity = bindTo(device, fromBase64(this.#options.getDeviceKey().publicKey));
+    const isOwn = entry !== undefined && toBase64(readDeviceKey(entry.sealed)) === key.publicKey;
+    if (isOwn && (await verifySignedEntry(identity, entry.sealed, account, suite))) return;
+    const signed = await buildSignedEntry(identity, key, account, suite);
+    await vault.put(formatHandoverName(device), signed, entry?.version ?? 0);
+  }
+
+  /** Checks whether the device's own key opens this `keys/…` entry. After linking, that takes the code, which is deleted. */
+  async recordExposure(entry: VaultEntry | undefined): Promise<void> {
+    const [device, key] = [this.#options.getDevice(), this.#options.getDeviceKey()];
+    const opened = entry && (await decryptHandover(device, key, entry.sealed, this.#options.suite));
+    const record = this.#options.getRecord();
+    const keyNumber = opened?.vaultKeys[0]?.number ?? 0;
+    if (record !== undefined && keyNumber > (record.exposedKey ?? 0))
+      await this.#options.save({ ...record, exposedKey: keyNumber });
+  }
+
+  /** Returns the handover key of a device whose signed entry is `entry`, or else its own key. */
+  async findRecipientKey(account: Account, device: DeviceIdentity, entry: Bytes): Promise<Bytes> {
+    const { vault, suite } = this.#options;
+    const name = formatHandoverName(device);
+    const offered = (await vault.read(name)).get(name)?.sealed;
+    const identity = bindTo(device, readDeviceKey(entry));
+    const isValid = offered && (await verifySignedEntry(identity, offered, account, suite));
+    return readDeviceKey(offered && isValid ? offered : entry);
+  }
+}
+
+export function formatHandoverName({ deviceId }: DeviceIdentity): string {
+  return `handover/${deviceId}`;
+}
+
+/** The signature is then invalid in a `device/…` entry, and after the device has lost its storage. */
+function bindTo(device: DeviceIdentity, deviceKey: Bytes): DeviceIdentity {
+  return { ...device, code: `handover ${toBase64(deviceKey)}` };
+}
