@@ -11,7 +11,13 @@ import { RECOVERY_KEY, RENEWAL } from './key-upkeep.ts';
 import { encodePackage, type OwnPackages, PACKAGES, type StoredPackage } from './own-packages.ts';
 import type { RecoveryKeys } from './recovery-keys.ts';
 import { randomBytes } from './suite.ts';
-import { readKeyNumber, type Vault, type VaultEntry, type VaultKey } from './vault.ts';
+import {
+  decryptEntry,
+  readKeyNumber,
+  type Vault,
+  type VaultEntry,
+  type VaultKey,
+} from './vault.ts';
 
 interface VaultKeyRenewalOptions {
   readonly client: E2eeClient;
@@ -135,7 +141,9 @@ export class VaultKeyRenewal {
   deleteKeysBefore(number: number): Promise<void> {
     return this.#options.withKeys(async (secrets) => {
       const found = await this.#options.vault.read(PACKAGES, RECOVERY_KEY);
-      if ([...found.values()].some(({ sealed }) => readKeyNumber(sealed) < number)) return;
+      // An entry from before a key reset is unreadable anyway.
+      const oldKeys = this.#keys.filter((key) => key.number < number);
+      for (const entry of found.values()) if (await decryptEntry(entry, oldKeys)) return;
       const { record } = this;
       if (record?.keyNumber !== number || this.#keys[0]?.number !== number || this.#isRestored)
         return;
