@@ -312,13 +312,14 @@ describe('encrypted conversations in browsers', () => {
     await again.getByRole('dialog').getByRole('button', { name: 'Later' }).click();
     await openFromList(again, 'Bob Lind');
     await again.getByText('This device can’t read these messages yet.').waitFor();
-    await waitForRows(again, (rows) => rows.at(-1)?.text === 'Waiting for this message');
+    await again.getByText('This device isn’t linked, so it can’t show').last().waitFor();
     await checkAccessibility(again, 'a conversation on a locked device');
     await again.getByRole('button', { name: 'Link this device' }).click();
+    await again.getByRole('button', { name: /^I no longer have/ }).click();
     await again.getByRole('button', { name: 'Reset encryption' }).click();
     const sure = again.getByRole('group', { name: 'Reset encryption?' });
     await sure.getByRole('button', { name: 'Reset encryption' }).click();
-    await again.getByText('You can now read your encrypted messages on this device.').waitFor();
+    await again.getByText('Encryption was reset.').waitFor();
     await send(again, 'it is me again');
     await waitForRows(bob, (rows) => rows.at(-1)?.text === 'it is me again');
     await bob.getByText('Alice Ray’s safety number changed').waitFor();

@@ -131,18 +131,19 @@ describe('hints for the sender', () => {
     // Before the keys were in use, a new device would have replaced them.
     const laptop = await signIn(await fixture.newDevice(), dee.username);
     await send(page, 'secret');
-    await laptop.getByRole('dialog').getByText('Reset encryption', { exact: true }).waitFor();
+    await laptop.getByRole('dialog').getByText('I no longer have this device').waitFor();
     await laptop.keyboard.press('Escape');
     await openFromList(laptop, 'Ana Ruiz');
-    await laptop.getByText('Waiting for this message').waitFor();
+    await laptop.getByText('This device isn’t linked, so it can’t show').waitFor();
     await waitForStates(page, 'READ,DELIVERED');
 
     await press(laptop, 'Link this device');
-    await laptop.getByRole('dialog').getByText('Reset encryption', { exact: true }).click();
+    await press(laptop, 'I no longer have this device');
+    await press(laptop, 'Reset encryption');
     await laptop.getByText('Reset encryption?').waitFor();
     await press(laptop, 'Reset encryption');
     await page.getByText('Dee Lind could not decrypt this message.').waitFor();
-    await laptop.getByText('The sender was asked to resend it.').waitFor();
+    await laptop.getByText('Senders were asked to resend').waitFor();
     await checkAccessibility(page, 'undecrypted hint');
     await press(page, 'Resend');
     await waitForRows(laptop, (rows) => rows.at(-1)?.text === 'secret');

@@ -12,6 +12,7 @@ const CHAPTERS = [
   'sharing',
   'encryption',
   'family',
+  'lost-devices',
   'failures',
   'offline',
 ];

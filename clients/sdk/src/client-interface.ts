@@ -167,8 +167,13 @@ export interface Found {
    */
   readonly state: 'searching' | 'found' | 'failed';
   readonly hasMore: boolean;
-  /** True if the server could not search some messages that it has not indexed yet. Search again later. */
+  /** True if some messages were not searched. Search again later, unless `incompleteBecause` is set. */
   readonly incomplete?: boolean;
+  /**
+   * Why a later search would also skip encrypted messages: this device is not linked, or it cannot decrypt them or
+   * has no room for them.
+   */
+  readonly incompleteBecause?: 'locked' | 'unavailable';
 }
 
 /** The search starts when the store gets its first subscriber. */

@@ -155,6 +155,8 @@ export interface ConversationRow {
     readonly attachments?: readonly Attachment[];
     /** Set only for a call's message, so that `summarizeMessage` can translate it. */
     readonly custom?: { readonly schema: string; readonly data: string };
+    /** Set if this device cannot decrypt the message. `text` is then empty. */
+    readonly unreadable?: true;
     readonly deleted: boolean;
     readonly timeMs: number;
     readonly state?: Store<SendState>;
@@ -299,6 +301,11 @@ export interface TimelineOptions {
   readonly hideThreadReplies?: boolean;
   /** Omits the service rows that report only a change to the conversation's `custom` data or locked properties. */
   readonly hideBackendUpdates?: boolean;
+  /**
+   * Lets the timeline omit all but the first and the last of consecutive `waiting` rows with the same `lost`, so that
+   * unreadable history does not fill the window. Show each such run as one line.
+   */
+  readonly collapseUnreadable?: boolean;
   /** Exempts the timeline from the limit of three. You must close it. */
   readonly keepOpen?: boolean;
 }

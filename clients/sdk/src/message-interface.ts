@@ -3,6 +3,7 @@ import type {
   ConversationId,
   Attachment,
   Entity,
+  LossCause,
   MemberChange,
   ReactionCount,
   Sequence,
@@ -27,7 +28,10 @@ export type SendState =
       readonly is: 'SENDING';
       readonly step: 'saving' | 'queued' | 'uploading' | 'in-flight';
       readonly done?: number;
-      /** KEYS_EXHAUSTED while an encrypted message waits for a member's device to publish key packages. */
+      /**
+       * KEYS_EXHAUSTED while an encrypted message waits for a member's device to publish key packages, and
+       * FEATURE_DISABLED while it waits for this device to be linked.
+       */
       readonly waitReason?: Reason;
     }
   | {
@@ -184,9 +188,14 @@ export interface HoleRow {
   readonly before: Sequence;
 }
 
-/** An encrypted message whose key is not available yet. */
+/** An encrypted message that this device cannot read. Its key may still arrive, unless `lost` is set. */
 export interface WaitingRow {
   readonly is: 'waiting';
+  /**
+   * Why waiting does not help. `reset`: the message is older than the account's keys. `no-key`: this device has the
+   * account's keys, but they do not open the message.
+   */
+  readonly lost?: LossCause;
   readonly key: Key;
   readonly sequence: Sequence;
   readonly timeMs: number;

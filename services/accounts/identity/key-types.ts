@@ -24,6 +24,8 @@ export interface AccountKeys {
   readonly ready: boolean;
   /** Set if neither a signed-in device nor a recovery key has the keys. */
   readonly stranded?: true;
+  /** Set if the most recently used signed-in device does not have the keys. */
+  readonly locked?: true;
   /** When the account key was first uploaded. */
   readonly sinceTimeMs: number;
   /** The number of remaining packages. Only reported to the account's owner. Everyone else sees 0. */

@@ -327,7 +327,7 @@ export function testWebBuild(): void {
     await app.tap(/^Dana/);
     await app.check('safety number', 'Mark as verified');
     await app.tap('Back', 'Back', 'Back', 'Back');
-    await app.check('list with notice', 'Create a recovery key in case');
+    await app.check('list with notice', 'A recovery key restores them');
     await app.tap('Create a key', 'Create a recovery key');
     await app.check('recovery key', 'shown only once');
     await app.tap('Done');
@@ -454,6 +454,8 @@ export function testWebBuild(): void {
     await app.check('list unlinked', 'This device must be linked');
     await app.tap('Link this device');
     await app.check('unlock', 'Copy code');
+    await app.tap(/^I no longer have/);
+    await app.check('device lost', 'A device stays listed');
     await checkSheet('Reset encryption', 'reset');
     await app.tap('Back');
   });

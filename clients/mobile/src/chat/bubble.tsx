@@ -5,7 +5,6 @@ import {
   type MessageRef,
   type MessageRow,
   type Quote,
-  type WaitingRow,
 } from '@parley/sdk';
 import { useSendState } from '@parley/sdk/react';
 import { ActivityIndicator, Pressable, StyleSheet, View } from 'react-native';
@@ -132,27 +131,6 @@ export function Bubble({
       <MessageButtons conversation={conversation} row={row} />
       {mine && <Undecrypted conversation={conversation} row={row} />}
       {pending && <Failure pending={pending} isSend={pending === row.pending} />}
-    </View>
-  );
-}
-
-/** An encrypted message that this device cannot read yet. */
-export function WaitingBubble({
-  conversation,
-  row,
-}: {
-  conversation: Conversation;
-  row: WaitingRow;
-}) {
-  const colors = useColors();
-  return (
-    <View style={[styles.row, { alignItems: row.mine ? 'flex-end' : 'flex-start', paddingTop: 7 }]}>
-      <View
-        style={[styles.bubble, { backgroundColor: row.mine ? colors.outgoing : colors.incoming }]}
-      >
-        <Note text={`${useName(row.sender)} · ${formatTime(row.timeMs)}`} />
-        <Undecrypted conversation={conversation} row={row} />
-      </View>
     </View>
   );
 }

@@ -27,7 +27,12 @@ interface ChatBodyProps {
 }
 
 /** Any number of chats can be stacked, and each one closes its own timeline. */
-const TIMELINE_OPTIONS = { hideThreadReplies: true, hideBackendUpdates: true, keepOpen: true };
+const TIMELINE_OPTIONS = {
+  hideThreadReplies: true,
+  hideBackendUpdates: true,
+  collapseUnreadable: true,
+  keepOpen: true,
+};
 
 export function ChatBody({ conversation, target }: ChatBodyProps) {
   const colors = useColors();

@@ -33,7 +33,10 @@ export function getBubbleText({
   return content.text?.body ? content.text : { body: content.fallback ?? '' };
 }
 
-export function summarize(source: SummarySource & { readonly deleted?: boolean }): string {
+export function summarize(
+  source: SummarySource & { readonly deleted?: boolean; readonly unreadable?: boolean },
+): string {
+  if (source.unreadable) return strings.unreadable.preview;
   return source.deleted
     ? strings.messageDeleted
     : summarizeMessage(source, strings) || strings.message;

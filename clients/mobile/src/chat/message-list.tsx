@@ -1,17 +1,18 @@
 /** The scrolling list of messages, which loads history and marks visible messages as read. */
 import type { Conversation, MessageRow, Row, Timeline, TimelineState } from '@parley/sdk';
-import { appendPreviews, startsUnread } from '@parley/sdk/internal';
+import { appendPreviews, collapseUnreadable, startsUnread } from '@parley/sdk/internal';
 import { useMe, useStore } from '@parley/sdk/react';
 import { AndroidHaptics, impactAsync, performAndroidHapticsAsync } from 'expo-haptics';
 import { memo, useCallback, useEffect, useMemo, useState } from 'react';
 import { FlatList, Keyboard, Platform, View } from 'react-native';
 import { KeyChangeAdvice } from '../encryption/message-problems.tsx';
+import { LockedRecipients, UnreadableLine } from '../encryption/unreadable.tsx';
 import { MediaHost } from '../media/media-host.tsx';
 import { Button, IconButton } from '../ui/controls.tsx';
 import { EmptyState, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { formatDay, isSameDay } from '../ui/time.ts';
-import { Bubble, WaitingBubble } from './bubble.tsx';
+import { Bubble } from './bubble.tsx';
 import { isPreview } from './content.ts';
 import { MessageActions } from './message-actions.tsx';
 import { Divider, Line, ServiceLine } from './service-line.tsx';
@@ -44,8 +45,12 @@ const READ_DELAY_MS = 400;
 const VIEWABILITY = { viewAreaCoveragePercentThreshold: 1 };
 
 export function MessageList({ conversation, timeline, jump, isVisible, onJump }: MessageListProps) {
-  const state = useStore(timeline);
+  const loaded = useStore(timeline);
   const { channel: isChannel, plaintextThrough = 0, role } = useStore(conversation.info);
+  const state = useMemo(
+    () => ({ ...loaded, rows: collapseUnreadable(loaded.rows, plaintextThrough) }),
+    [loaded, plaintextThrough],
+  );
   const previews = useStore(conversation.previews);
   const { userId } = useMe();
   const rows = useMemo(() => {
@@ -98,6 +103,12 @@ export function MessageList({ conversation, timeline, jump, isVisible, onJump }:
         onScroll={({ nativeEvent }) => setScrolledUp(nativeEvent.contentOffset.y > NEAR_END_PIXELS)}
         onEndReached={canLoad ? () => void timeline.more('older') : undefined}
         onStartReached={canLoad && !state.atEnd ? () => void timeline.more('newer') : undefined}
+        ListHeaderComponent={
+          <LockedRecipients
+            conversation={conversation}
+            rows={isVisible && state.atEnd ? state.rows : []}
+          />
+        }
         viewabilityConfig={VIEWABILITY}
         onViewableItemsChanged={onViewableItemsChanged}
         renderItem={({ item, index }) => (
@@ -153,7 +164,7 @@ const Item = memo(function Item(props: ItemProps) {
       {isFirstUnread && <Divider text={strings.newMessages} />}
       {row.is === 'service' && <ServiceLine row={row} isChannel={props.isChannel} />}
       {row.is === 'service' && <KeyChangeAdvice conversation={conversation} row={row} />}
-      {row.is === 'waiting' && <WaitingBubble conversation={conversation} row={row} />}
+      {row.is === 'waiting' && <UnreadableLine conversation={conversation} row={row} />}
       {row.is === 'message' && (
         <View
           {...(row.sequence === jump.to && {

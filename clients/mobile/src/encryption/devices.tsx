@@ -1,20 +1,25 @@
 /** Lists the account's devices. Removing one signs it out and changes the keys. */
 import type { Session } from '@parley/sdk';
 import {
+  assessHistoryRisk,
   isRotationPending,
+  listLinkedDevices,
   listSessions,
   removeDevices,
   rotateKeys,
+  useKeySituation,
   usePreferences,
 } from '@parley/sdk/internal';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useIsFocused } from '@react-navigation/native';
 import { useCallback, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
+import { useRoutes } from '../routes.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { Row } from '../ui/rows.tsx';
 import { ErrorText } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
+import { formatShort } from '../ui/time.ts';
 import { showToast } from '../ui/toast.tsx';
 import { useRequest } from '../ui/use-request.ts';
 import { useEndToEnd, useKeyAction } from './use-encryption.ts';
@@ -25,12 +30,11 @@ export function Devices() {
   const { userId } = useMe();
   const preferences = usePreferences();
   const load = useCallback(async () => {
-    const [sessions, holders, waiting] = await Promise.all([
+    const [sessions, linked] = await Promise.all([
       listSessions(devices, endToEnd),
-      endToEnd.keyHolders(),
-      endToEnd.waitingDevices(),
+      listLinkedDevices(devices, endToEnd),
     ]);
-    return { sessions, linked: holders.filter((id) => !waiting.includes(id)) };
+    return { sessions, linked };
   }, [devices, endToEnd]);
   const { value, errorText, reload } = useRequest(useIsFocused() ? load : undefined);
   const { sessions = [], linked = [] } = value ?? {};
@@ -50,7 +54,9 @@ export function Devices() {
   const describe = ({ current, sessionId, deviceId }: Session): string => {
     if (current) return strings.thisDevice;
     if (sessionId === '') return strings.signedOutWithKeys;
-    return linked.includes(deviceId) ? strings.deviceLinked : strings.deviceNotLinked;
+    const lastUsedMs = linked.find((each) => each.deviceId === deviceId)?.lastUsedMs;
+    if (lastUsedMs === undefined) return strings.deviceNotLinked;
+    return `${strings.deviceLinked} · ${strings.lastUsed(formatShort(lastUsedMs))}`;
   };
   return (
     <>
@@ -90,6 +96,7 @@ export function Devices() {
           onClose={() => setChosen(undefined)}
         >
           <Label color="muted">{strings.askRemoveDeviceMore}</Label>
+          <RemovalWarning deviceId={chosen.deviceId} onLeave={() => setChosen(undefined)} />
           <ErrorText text={error} />
           <Button
             label={strings.removeDevice}
@@ -99,6 +106,22 @@ export function Devices() {
           />
         </Sheet>
       )}
+    </>
+  );
+}
+
+/** Only a linked device shows the list, so the removal cannot lose the history at once. */
+function RemovalWarning({ deviceId, onLeave }: { deviceId: string; onLeave: () => void }) {
+  const navigation = useRoutes();
+  if (assessHistoryRisk([deviceId], useKeySituation(useEndToEnd())) === 'none') return null;
+  const createKey = (): void => {
+    onLeave();
+    navigation.push('encryption', { step: 'recovery' });
+  };
+  return (
+    <>
+      <ErrorText text={strings.removalLeavesThis} />
+      <Button label={strings.makeRecoveryCode} kind="primary" onPress={createKey} />
     </>
   );
 }

@@ -20,12 +20,13 @@ const TITLES = { unlock: strings.unlock, link: strings.letIn, recovery: strings.
 
 export function EncryptionScreen({ navigation, route }: ScreenProps<'encryption'>) {
   const step = route.params?.step;
-  const { phase } = useEncryption();
+  const { phase, wasReset } = useEncryption();
   const { e2ee } = useSession();
   const isUnlocking = useUnlockIfUnused(phase === 'off' ? undefined : e2ee);
   const previous = useRef(phase);
   useEffect(() => {
-    if (phase === 'ready' && previous.current === 'locked') showToast(strings.deviceIsIn);
+    if (phase === 'ready' && previous.current === 'locked')
+      showToast(wasReset ? strings.resetDone : strings.deviceIsIn);
     previous.current = phase;
     if (phase === 'ready' && step === 'unlock' && navigation.isFocused()) navigation.goBack();
   }, [phase]);

@@ -1,12 +1,5 @@
-/** Explains what encryption means for one row: why a message waits, failed or cannot be read, and whose keys changed. */
-import type {
-  Conversation,
-  MessageRef,
-  MessageRow,
-  SendState,
-  ServiceRow,
-  WaitingRow,
-} from '@parley/sdk';
+/** Explains what encryption means for one row: why a message waits or failed, who cannot read it, and whose keys changed. */
+import type { Conversation, MessageRef, MessageRow, SendState, ServiceRow } from '@parley/sdk';
 import { SERVICE_NAMES_MAX } from '@parley/sdk/internal';
 import { useInfo, useMe, useStore } from '@parley/sdk/react';
 import { useState } from 'react';
@@ -25,7 +18,15 @@ export function isEncryptionProblem(state: SendState): boolean {
 export function SendProblem({ pending }: { pending: MessageRef }) {
   const state = useStore(pending.state);
   if (state.is === 'SENDING' && state.waitReason)
-    return <Hint text={describeReason(state.waitReason)} />;
+    return (
+      <Hint
+        text={
+          state.waitReason === 'FEATURE_DISABLED'
+            ? strings.linkToStart
+            : describeReason(state.waitReason)
+        }
+      />
+    );
   if (state.is !== 'FAILED' || !isEncryptionProblem(state)) return null;
   // `retry` sends such a message in plaintext, so the button says so.
   const isPlain = state.metadata?.['cause'] === 'not_encrypted';
@@ -51,8 +52,8 @@ interface RowProps<Row> {
   readonly row: Row;
 }
 
-/** Replaces a message that this device cannot read, or follows one that a recipient cannot read. */
-export function Undecrypted({ conversation, row }: RowProps<MessageRow | WaitingRow>) {
+/** Follows a message that a recipient cannot read. */
+export function Undecrypted({ conversation, row }: RowProps<MessageRow>) {
   const { userId: me } = useMe();
   const { undecrypted = [], resent = [], canSend } = useInfo(conversation);
   const [copy, setCopy] = useState<MessageRef>();
@@ -61,12 +62,6 @@ export function Undecrypted({ conversation, row }: RowProps<MessageRow | Waiting
   const readers = undecrypted
     .filter(({ from, through }) => from <= sequence && sequence <= through)
     .map(({ userId }) => userId);
-  if (row.is === 'waiting')
-    return (
-      <Label color="muted" style={{ fontStyle: 'italic' }}>
-        {readers.includes(me) && !row.mine ? strings.cannotDecrypt : strings.waitingForMessage}
-      </Label>
-    );
   const others = readers.filter((userId) => userId !== me);
   if (!row.mine || row.deleted || others.length === 0) return null;
   const isResent = resent.some(([sender, message]) => sender === me && message === sequence);

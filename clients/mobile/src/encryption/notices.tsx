@@ -2,6 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import {
   findWaitingDevices,
+  isRecoveryReminderDue,
   usePendingRotation,
   usePolling,
   usePreferences,
@@ -24,6 +25,7 @@ import { useEncryption, useHasEncryptedChats } from './use-encryption.ts';
 /** The server does not push link requests. The check is faster while the prompt is visible, so that it leaves promptly. */
 const LINK_CHECK_MS = { hidden: 30_000, shown: 3_000 };
 const DISMISSED_MAX = 200;
+const REMINDER = 'recovery-dismissed-at';
 
 const STEPS = { unlock: strings.unlock, link: strings.reviewDevice, recovery: strings.makeCode };
 
@@ -37,7 +39,9 @@ export function AccountNotice() {
   usePendingRotation(useSession().e2ee, useConnection().phase === 'live' ? preferences : undefined);
   if (phase === 'locked' && hasChats) return <Notice text={strings.unlockWhy} step="unlock" />;
   if (phase !== 'ready') return null;
-  const onIgnore = (): void => dismiss(device?.deviceId ?? 'recovery');
+  const onIgnore = (): void =>
+    device ? dismiss(device.deviceId) : preferences?.setItem(REMINDER, String(Date.now()));
+  const isDue = preferences && isRecoveryReminderDue(preferences.getItem(REMINDER), Date.now());
   return (
     <>
       {device && (
@@ -46,7 +50,7 @@ export function AccountNotice() {
       {recoveryProblem === 'invalidated' && (
         <Notice text={`${strings.codeEnded} ${strings.codeEndedMore}`} step="recovery" />
       )}
-      {!device && !recoveryProblem && !hasRecovery && hasChats && !isDismissed('recovery') && (
+      {!device && !recoveryProblem && !hasRecovery && hasChats && isDue && (
         <Notice text={strings.askRecovery} step="recovery" onDismiss={onIgnore} />
       )}
     </>

@@ -1,5 +1,5 @@
 /** Gives this device the account's keys: from another device, from the recovery key, or by creating new keys. */
-import { buildDeviceLink, parseDeviceLink, useHasOtherLinkedDevice } from '@parley/sdk/internal';
+import { buildDeviceLink, parseDeviceLink, useLinkedDevices } from '@parley/sdk/internal';
 import { useCallback, useState } from 'react';
 import { useSession } from '../account/session-context.ts';
 import { strings } from '../i18n/strings.ts';
@@ -9,29 +9,42 @@ import { ErrorText, Form } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useRequest } from '../ui/use-request.ts';
 import { CodeForm, CopyButton, GroupedCode, ScanButton } from './codes.tsx';
+import { LinkedDevices } from './linked-devices.tsx';
 import { useEncryption, useEndToEnd, useKeyAction } from './use-encryption.ts';
 
 export function Unlock() {
   const endToEnd = useEndToEnd();
   const { hasRecovery, recoveryProblem } = useEncryption();
-  const isOnlyDevice = useHasOtherLinkedDevice(endToEnd) === false;
+  const devices = useLinkedDevices(endToEnd);
+  const [isLost, setLost] = useState(false);
+  const canLink = !isLost && devices?.some(({ isSignedIn }) => isSignedIn) !== false;
   const [sheet, setSheet] = useState<'recovery' | 'reset'>();
   const close = (): void => setSheet(undefined);
   const reset = useKeyAction();
   return (
     <Form>
-      <Label>{strings.unlockWhy}</Label>
-      {isOnlyDevice ? <Label color="muted">{strings.noLinkedDevice}</Label> : <LinkThisDevice />}
+      <Label>
+        {isLost
+          ? strings.whyDeviceListed
+          : `${strings.unlockWhy} ${canLink ? strings.useLinkedDevice : strings.noLinkedDevice}`}
+      </Label>
+      {canLink && <LinkedDevices devices={devices} onLost={() => setLost(true)} />}
       {recoveryProblem === 'invalidated' && <ErrorText text={strings.codeEnded} />}
-      {isOnlyDevice && !hasRecovery && <Label color="muted">{strings.resetWithoutCode}</Label>}
+      {!canLink && !hasRecovery && <Label>{strings.resetWithoutCode}</Label>}
+      {isLost && hasRecovery && <Label>{strings.recoverThenRemove}</Label>}
       {hasRecovery && (
         <Button
           label={strings.useRecoveryCode}
-          kind={isOnlyDevice ? 'primary' : undefined}
+          kind={canLink ? undefined : 'primary'}
           onPress={() => setSheet('recovery')}
         />
       )}
-      <Button label={strings.beginAnew} kind="danger" onPress={() => setSheet('reset')} />
+      {canLink ? (
+        <LinkThisDevice />
+      ) : (
+        <Button label={strings.beginAnew} kind="danger" onPress={() => setSheet('reset')} />
+      )}
+      {isLost && <Button label={strings.cancel} onPress={() => setLost(false)} />}
       {sheet === 'recovery' && (
         <Sheet title={strings.useRecoveryCode} onClose={close}>
           <CodeForm

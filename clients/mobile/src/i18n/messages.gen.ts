@@ -37,6 +37,14 @@ export type Messages = {
   encrypted: string;
   waitingForMessage: string;
   cannotDecrypt: string;
+  unreadable: {
+    locked: string;
+    reset: string;
+    noKey: string;
+    waiting: string;
+    reported: string;
+    preview: string;
+  };
   securedFromHere: string;
   readersAdded: (who: readonly string[]) => string;
   safetyChanged: (who: readonly string[]) => string;
@@ -46,6 +54,7 @@ export type Messages = {
   turnedOnEncryption: (who: string) => string;
   unlock: string;
   lockedHere: string;
+  linkToStart: string;
   httpsSetup: string;
   close: string;
   back: string;
@@ -231,6 +240,8 @@ export type Messages = {
   hints: {
     dismiss: string;
     undecrypted: (name: string) => string;
+    locked: (name: string) => string;
+    stranded: (name: string) => string;
     resend: string;
     resent: string;
   };
@@ -392,6 +403,12 @@ export type Messages = {
   markCompared: string;
   youCompared: string;
   unlockWhy: string;
+  useLinkedDevice: string;
+  lastUsed: (when: string) => string;
+  deviceLost: string;
+  devicesLost: string;
+  whyDeviceListed: string;
+  recoverThenRemove: string;
   waitingForDevice: string;
   noLinkedDevice: string;
   resetWithoutCode: string;
@@ -401,6 +418,7 @@ export type Messages = {
   beginAnew: string;
   askBeginAnew: string;
   askBeginAnewMore: string;
+  resetDone: string;
   aboutEncryption: string;
   recoveryMissing: string;
   recoveryThere: string;
@@ -418,6 +436,9 @@ export type Messages = {
   noWaitingDevice: string;
   otherDevicesNote: string;
   linkAgain: string;
+  signOutNeedsDevice: string;
+  signOutLosesCopy: string;
+  removalLeavesThis: string;
   codeOfNewDevice: string;
   letInNote: string;
   letItIn: string;
@@ -432,7 +453,6 @@ export type Messages = {
   codeEndedMore: string;
   recoveryLegacy: string;
   orTurnOffEncryption: string;
-  linkToStart: string;
   copyLinkCode: string;
   peopleTitle: string;
   nameOrUsername: string;
@@ -481,6 +501,8 @@ export type Messages = {
   searchUnavailable: string;
   searchFailed: string;
   searchIncomplete: string;
+  searchLocked: string;
+  searchUnreadable: string;
   askForwardOut: string;
   askForwardOutMore: string;
   askForwardNew: string;

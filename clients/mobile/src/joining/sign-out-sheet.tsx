@@ -1,8 +1,9 @@
 /** Confirms a sign-out, and lists what it would lose. */
-import { useHasOtherLinkedDevice } from '@parley/sdk/internal';
+import { assessHistoryRisk, useKeySituation } from '@parley/sdk/internal';
 import { useConnection, useMe } from '@parley/sdk/react';
+import { useState } from 'react';
 import { useAccountActions, useSession } from '../account/session-context.ts';
-import { useEncryption, useHasEncryptedChats } from '../encryption/use-encryption.ts';
+import { LinkedDevices } from '../encryption/linked-devices.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';
@@ -30,22 +31,24 @@ export function SignOutSheet(props: { onSignOut?: () => void; onClose: () => voi
   );
 }
 
-/** Also warns if the server could not confirm that another device has the keys. */
 function KeyWarning({ onLeave }: { onLeave: () => void }) {
   const navigation = useRoutes();
-  const { e2ee } = useSession();
-  const { phase, hasRecovery } = useEncryption();
-  const usesKeys = useHasEncryptedChats() && phase === 'ready';
-  const hasOtherDevice = useHasOtherLinkedDevice(usesKeys && !hasRecovery ? e2ee : undefined);
-  if (!usesKeys) return null;
-  if (hasRecovery || hasOtherDevice) return <Label color="muted">{strings.linkAgain}</Label>;
+  const keys = useKeySituation(useSession().e2ee);
+  const [areDevicesLost, setDevicesLost] = useState(false);
+  const risk = assessHistoryRisk('sign-out', areDevicesLost ? { ...keys, devices: [] } : keys);
+  if (risk === 'none') return null;
+  if (risk === 'needs-key') return <Label color="muted">{strings.linkAgain}</Label>;
+  if (risk === 'local-copy') return <Label color="muted">{strings.signOutLosesCopy}</Label>;
   const createKey = (): void => {
     onLeave();
     navigation.navigate('encryption', { step: 'recovery' });
   };
   return (
     <>
-      <ErrorText text={strings.signOutLosesKeys} />
+      <ErrorText text={risk === 'lost' ? strings.signOutLosesKeys : strings.signOutNeedsDevice} />
+      {risk === 'needs-device' && (
+        <LinkedDevices devices={keys.devices} onLost={() => setDevicesLost(true)} />
+      )}
       <Button label={strings.makeRecoveryCode} kind="primary" onPress={createKey} />
     </>
   );

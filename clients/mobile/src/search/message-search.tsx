@@ -1,6 +1,6 @@
 /** Searches messages, and reports the progress. The SDK adds the encrypted messages on this device. */
 import type { FoundMessage, MessageQuery } from '@parley/sdk';
-import { useDebounced, useHasFeature } from '@parley/sdk/internal';
+import { describeIncompleteSearch, useDebounced, useHasFeature } from '@parley/sdk/internal';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
 import { useEffect, useMemo } from 'react';
 import { View } from 'react-native';
@@ -46,7 +46,7 @@ export function useMessageSearch(query: Pick<MessageQuery, 'text' | 'in' | 'kind
     if (found?.state === 'failed') return strings.searchFailed;
     if (text !== input || found?.state === 'searching' || found?.hasMore)
       return isLive ? strings.looking : strings.searchOffline;
-    return found?.incomplete ? strings.searchIncomplete : undefined;
+    return found?.incomplete ? describeIncompleteSearch(found, strings) : undefined;
   };
   const more = (): void => void search?.more();
   const everywhere = info === undefined && hasEncryptedChats ? strings.searchReachesServer : '';

@@ -235,7 +235,7 @@ step('warns about a person who cannot read encrypted messages yet', async () => 
 
 step('warns before signing out of the only device, and creates a recovery key', async () => {
   await goHome();
-  await see(/Create a recovery key in case/);
+  await see(/A recovery key restores them/);
   await tap('Settings');
   await tap('Sign out');
   await see(/can never read your encrypted messages again/);
@@ -303,7 +303,7 @@ step('restores the history on a fresh phone with the newest recovery key', async
   recoveryKey = await createRecoveryKey('Create a new recovery key');
   await startPhone(ben);
   await openChat('Ana Ruiz');
-  await see('Waiting for this message');
+  await see(/This device isn’t linked, so it can’t show/);
   await tap('Link this device');
   await tap('Use recovery key');
   await enterRecoveryKey(replaced);
@@ -393,6 +393,7 @@ step('reports a contact’s reset, and resends what the contact could not read',
   await openChat('Ana Ruiz');
   await send('Are you there?');
   anaPage = await server.openWeb(ana);
+  await press(anaPage, 'I no longer have this device');
   await press(anaPage, 'Reset encryption');
   await anaPage
     .getByRole('group', { name: 'Reset encryption?' })
@@ -411,6 +412,7 @@ step('reports a contact’s reset, and resends what the contact could not read',
 step('resets encryption on a fresh phone as the last resort', async () => {
   await startPhone(ben);
   await tap('Link this device');
+  await tap(/^I no longer have/);
   await tap('Reset encryption');
   await see(/You will permanently lose access/);
   await tap('Reset and lose earlier messages');

@@ -12,7 +12,12 @@ export interface OpenConversation {
   users: number;
 }
 
-const OPTIONS = { hideThreadReplies: true, hideBackendUpdates: true, keepOpen: true };
+const OPTIONS = {
+  hideThreadReplies: true,
+  hideBackendUpdates: true,
+  collapseUnreadable: true,
+  keepOpen: true,
+};
 const opened = new WeakMap<Conversation, OpenConversation>();
 
 /** Returns undefined until the component has mounted. React may discard a render, which would leave its timeline open. */

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 652;
+export const MESSAGE_COUNT = 662;
 
 export type Messages = {
   commonPassword: string;
@@ -20,6 +20,14 @@ export type Messages = {
   encrypted: string;
   waitingForMessage: string;
   cannotDecrypt: string;
+  unreadable: {
+    locked: string;
+    reset: string;
+    noKey: string;
+    waiting: string;
+    reported: string;
+    preview: string;
+  };
   securedFromHere: string;
   readersAdded: (who: readonly string[]) => string;
   safetyChanged: (who: readonly string[]) => string;
@@ -29,6 +37,7 @@ export type Messages = {
   turnedOnEncryption: (who: string) => string;
   unlock: string;
   lockedHere: string;
+  linkToStart: string;
   httpsSetup: string;
   close: string;
   back: string;
@@ -281,6 +290,8 @@ export type Messages = {
   hints: {
     dismiss: string;
     undecrypted: (name: string) => string;
+    locked: (name: string) => string;
+    stranded: (name: string) => string;
     resend: string;
     resent: string;
     onlyYou: string;

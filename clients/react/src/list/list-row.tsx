@@ -161,7 +161,13 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
             <bdi>{getFirstName(sender)}</bdi>:
           </b>
         )}
-        {last.deleted ? strings.messageDeleted : <MessageSummary source={last} />}
+        {last.deleted ? (
+          strings.messageDeleted
+        ) : last.unreadable ? (
+          strings.unreadable.preview
+        ) : (
+          <MessageSummary source={last} />
+        )}
       </>
     );
   }

@@ -2,6 +2,7 @@
 import type { MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
+import { strings } from '../i18n/strings.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
 import { Hint } from './hint.tsx';
@@ -27,7 +28,11 @@ function WaitHint({ row }: { readonly row: MessageRow }): ReactNode {
   if (state?.is !== 'SENDING' || state.waitReason === undefined) return null;
   return (
     <Hint>
-      <p>{describeReason(state.waitReason)}</p>
+      <p>
+        {state.waitReason === 'FEATURE_DISABLED'
+          ? strings.linkToStart
+          : describeReason(state.waitReason)}
+      </p>
     </Hint>
   );
 }

@@ -18,7 +18,8 @@ import { DuplicateNamesProvider } from '../names/duplicate-names.tsx';
 import { isCalledChannel, type Layout, useLayout } from '../ui/layout.ts';
 import type { MenuAnchor } from '../ui/menu.ts';
 import { type Host, useHost } from '../ui/host.ts';
-import { type HasFeature, useHasFeature } from '@parley/sdk/internal';
+import { collapseUnreadable, type HasFeature, useHasFeature } from '@parley/sdk/internal';
+import { lazyModule } from '../ui/lazy-module.ts';
 import { useLongPress } from '../ui/use-long-press.ts';
 import { useIsReadOnly } from '../names/use-title.ts';
 import { useTimes } from '../text/use-times.tsx';
@@ -50,6 +51,8 @@ import { useUnreadMark } from './use-unread-mark.ts';
 import { useUnsentIndicator } from './use-unsent-indicator.ts';
 import { WaitingArticle } from './waiting-row.tsx';
 
+const useRecipientCheck = lazyModule(() => import('./locked-recipients.tsx'));
+
 interface TimelineViewProps {
   readonly conversation: Conversation;
   readonly timeline: Timeline;
@@ -78,6 +81,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const reading = useViewport(timeline, state, box);
   const shown = useShownRows(state.rows, reading);
   const items = useItems(shown, state, props.sends, info);
+  const recipients = useRecipientCheck(info.encrypted);
   const newCount = useUnreadCount(conversation, state.newFrom);
   useReadMarkers(conversation, box, shown, props.isCovered || isHeld);
   useScrollOnSend(shown, props.sends, reading.scrollToEnd);
@@ -123,6 +127,9 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
             timeline={timeline}
             newCount={newCount}
           />
+          {recipients && reading.isFollowing && (
+            <recipients.LockedRecipients conversation={conversation} rows={shown} />
+          )}
           {reading.isFollowing && <TypingIndicator conversation={conversation} />}
         </div>
       </div>
@@ -150,7 +157,14 @@ function useTimelineState(
   markedFrom: number | undefined,
 ): MarkedState {
   const state = useStore(timeline);
-  const stored = useMemo(() => withoutRedundantReaders(state.rows), [state.rows]);
+  const stored = useMemo(
+    () =>
+      collapseUnreadable(
+        withoutRedundantReaders(state.rows),
+        conversation.info.get().plaintextThrough,
+      ),
+    [conversation, state.rows],
+  );
   const isLoaded = stored.length > 0 || !(state.loading || hasOlder(state));
   const rows = useRowsWithPreviews(conversation, stored, state.atEnd && isLoaded);
   return useMemo(
@@ -366,7 +380,7 @@ function RowView(props: RowProps): ReactNode {
     case 'hole':
       return <HolePlaceholder row={row} timeline={props.timeline} {...place} />;
     case 'waiting':
-      return <WaitingArticle row={row} isGroup={props.isGroup} {...place} />;
+      return <WaitingArticle row={row} {...place} />;
   }
 }
 

@@ -1,60 +1,33 @@
-/**
- * A placeholder for a message that cannot be decrypted yet. It takes the message's place in the timeline and is aligned
- * like the sender's other messages.
- */
+/** A line that replaces one or more messages that this device cannot read, and says why. */
 import type { WaitingRow } from '@parley/sdk';
+import { describeUnreadable, explainUnreadable } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
-import { memo, type ReactNode } from 'react';
-import { useDistinctName } from '../names/duplicate-names.tsx';
-import { useLayout } from '../ui/layout.ts';
-import { useTimes } from '../text/use-times.tsx';
+import type { ReactNode } from 'react';
+import { useEncryption } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
+import { Icon } from '../ui/icons.tsx';
 import type { FeedItemProps } from './message-row.tsx';
-import { Byline, SenderAvatar } from './sender.tsx';
 
-interface WaitingProps extends FeedItemProps {
-  readonly row: WaitingRow;
-  readonly isGroup: boolean;
-}
-
-export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps): ReactNode {
+export function WaitingArticle(props: FeedItemProps & { readonly row: WaitingRow }): ReactNode {
   const { row } = props;
-  const name = useDistinctName(row.sender) || strings.someone;
-  const time = useTimes().formatTime(row.timeMs);
   const client = useClient();
-  const { undecrypted } = useStore(client.conversation(useConversationScope().conversationId).info);
-  const isLost = undecrypted?.some(
-    ({ userId, from, through }) =>
-      userId === client.me.get().userId && from <= row.sequence && row.sequence <= through,
-  );
-  const text = isLost && !row.mine ? strings.cannotDecrypt : strings.waitingForMessage;
-  const isWorkspace = useLayout() === 'workspace';
-  const side = row.mine ? 'mine' : props.isGroup ? 'theirs in-group' : 'theirs';
+  const info = useStore(client.conversation(useConversationScope().conversationId).info);
+  const isLocked = useEncryption().phase === 'locked';
+  const why = explainUnreadable(row, { ...info, me: client.me.get().userId, isLocked });
+  const text = describeUnreadable(why, strings);
   return (
     <article
-      className={`row first last ${side}`}
+      className="service noticed unreadable"
       data-key={row.key}
       data-sequence={row.sequence}
       tabIndex={props.isActive ? 0 : -1}
-      aria-label={[row.mine ? strings.youName : name, text, time].join(', ')}
+      aria-label={text}
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
     >
-      {isWorkspace && <SenderAvatar userId={row.sender} />}
-      <div className="bubble">
-        {isWorkspace && (
-          <Byline userId={row.sender} name={name} time={time} isActive={props.isActive} />
-        )}
-        <div className="flow" dir="auto">
-          <span className="text gone">{text}</span>
-          {!isWorkspace && (
-            <span className="meta" dir="ltr">
-              <span className="at">{time}</span>
-            </span>
-          )}
-        </div>
-      </div>
+      <Icon name="lock" size={14} />
+      {text}
     </article>
   );
-});
+}

@@ -31,7 +31,7 @@ export interface CommitSecret {
 
 interface ConversationKeysOptions extends ChainOptions {
   /** Resolves once this device has the account's keys. */
-  waitForKeys(): Promise<void>;
+  waitForKeys(onWait: WaitListener): Promise<void>;
   /** Records that the conversation's pending messages must not be sent in plaintext, even after a restart. */
   requireEncryption(): Promise<void>;
 }
@@ -105,7 +105,8 @@ export class ConversationKeys {
       const isHeld = held !== undefined;
       const known = held ?? (await client.refresh(id));
       held = undefined;
-      const isPlain = known === undefined ? !(await this.#canBegin()) : known.encryption !== 'mls';
+      const isPlain =
+        known === undefined ? !(await this.#canBegin(onWait)) : known.encryption !== 'mls';
       if (isPlain) return 'plain';
       const present = known && (await this.#currentSecret(known));
       if (present !== undefined) return present;
@@ -246,7 +247,7 @@ export class ConversationKeys {
     return this.#commit(known).catch(() => present);
   }
 
-  async #canBegin(): Promise<boolean> {
+  async #canBegin(onWait: WaitListener): Promise<boolean> {
     const { client, account, id } = this.#options;
     const peer = client.peerOf(id);
     if (client.isOffered() !== true || client.isOptional() || peer === undefined) return false;
@@ -258,7 +259,7 @@ export class ConversationKeys {
     await account.beginUse();
     if (account.account !== undefined) return true;
     await this.#options.requireEncryption();
-    await this.#options.waitForKeys();
+    await this.#options.waitForKeys(onWait);
     return true;
   }
 

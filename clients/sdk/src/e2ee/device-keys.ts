@@ -131,7 +131,7 @@ export function readDeviceKey(entry: Bytes): Bytes {
 export function verifySignedEntry(
   name: DeviceIdentity,
   entry: Bytes,
-  { publicKey }: Account,
+  { publicKey }: Pick<Account, 'publicKey'>,
   { signature }: Suite,
 ): Promise<boolean> {
   const signed = concatBytes([buildLabel('device', name), readDeviceKey(entry)]);

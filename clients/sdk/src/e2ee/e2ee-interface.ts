@@ -9,6 +9,7 @@ import type {
   ConversationId,
   ConversationResource,
   DeviceId,
+  LossCause,
   Message,
   Sequence,
   UserId,
@@ -43,6 +44,8 @@ export interface EncryptionState {
    * the key works, but an SDK of version 0.5.0 or earlier created it, so the next key rotation invalidates it.
    */
   readonly recoveryProblem?: 'invalidated' | 'legacy' | undefined;
+  /** Set from a call of `beginAnew` until the client is replaced or linked again. The device then has no earlier history. */
+  readonly wasReset?: true;
 }
 
 /** The safety number for verifying another user's keys. */
@@ -114,8 +117,11 @@ export interface EndToEnd extends E2eePort {
    * it was created or entered on a removed device. `state` then reports `recoveryProblem`.
    */
   changeKeys(removed?: readonly DeviceId[]): Promise<void>;
-  /** The IDs of all devices that hold the account's keys, including devices that are signed out. */
-  keyHolders(): Promise<readonly DeviceId[]>;
+  /**
+   * The IDs of all devices that received the account's keys, including devices that are signed out or have since lost
+   * their data. `current` first updates `state`, and omits devices that are known not to have the current account key.
+   */
+  keyHolders(which?: 'current'): Promise<readonly DeviceId[]>;
   /** Removes every other device that holds keys, then rotates the keys. Call it after a password change. */
   removeOtherDevices(): Promise<void>;
 }
@@ -161,9 +167,16 @@ export interface EncryptionPort extends ContentPort {
   readonly signals?: SignalCipher;
   /**
    * Decrypts these rows. An element is undefined if its key is not available yet (`client.keysCame` signals when it
-   * is). For a commit, the element is the notice to show to users, or `{}`.
+   * is). For a commit, the element is the notice to show to users, or `{}`. Calls `onLost` for each message whose key
+   * will not arrive.
    */
-  open(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]>;
+  open(
+    id: ConversationId,
+    rows: readonly SealedRow[],
+    onLost?: (sequence: Sequence, cause: LossCause) => void,
+  ): Promise<readonly (Body | undefined)[]>;
+  /** Whether this device is known to lack the account's keys. */
+  isLocked?(): boolean;
   /**
    * Returns the messages that this device will never decrypt, although it has the account's keys. Rejects if the server
    * is unreachable. Without this method, an undecrypted message blocks the read marker.

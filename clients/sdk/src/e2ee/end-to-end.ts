@@ -1,7 +1,7 @@
 /** End-to-end encryption for a client: `createClient({ e2ee: endToEnd() })`. Only applications that use it load this module. */
 import { toBase64 } from '../media/bytes.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
-import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contract.ts';
+import type { Body, ConversationId, DeviceId, LossCause, UserId } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { createEncryptedConversations } from '../encrypted/encrypted-conversations.ts';
@@ -26,7 +26,13 @@ import { EncryptedSet } from './encrypted-set.ts';
 import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
 import { ForwardSecrecy } from './forward-secrecy.ts';
 import { Groups } from './group.ts';
-import { listKeyHolders, removeOtherKeyHolders, rotateKeys } from './key-holders.ts';
+import {
+  deleteFormerEntry,
+  listCurrentKeyHolders,
+  listKeyHolders,
+  removeOtherKeyHolders,
+  rotateKeys,
+} from './key-holders.ts';
 import { KnownKeys } from './known-keys.ts';
 import { MessageCipher } from './message-cipher.ts';
 import { areKeysAbandoned, enableEncryption, listWaitingDevices } from './opt-in.ts';
@@ -35,6 +41,7 @@ import { CHECK_MS, PACKAGES_MAX, RETRY_MS } from './key-upkeep.ts';
 import { ReplayDetector } from './replay-detector.ts';
 import { listEncrypted, Renewals } from './renewals.ts';
 import { markVerified, getSafetyNumber, type SafetySources } from './safety-numbers.ts';
+import { SerialQueue } from './serial-queue.ts';
 import { createSignalCipher } from './signal-cipher.ts';
 import type { Bytes } from './suite.ts';
 import { waitOrAbort } from './wait-or-abort.ts';
@@ -92,6 +99,8 @@ class Encryption implements EndToEnd, EncryptionPort {
     decrypt: async (entry) => this.#opened?.account.decrypt(entry),
     onShareError: () => this.#scheduleCheck(RETRY_MS),
   });
+  /** Orders a locked device's writes to its `device/` entry. */
+  readonly #entryWrites = new SerialQueue();
   #client: E2eeClient | undefined;
   #context: KeysContext | undefined;
   #opening: Promise<CryptoContext | undefined> | undefined;
@@ -141,8 +150,10 @@ class Encryption implements EndToEnd, EncryptionPort {
   async open(
     id: ConversationId,
     rows: readonly SealedRow[],
+    onLost?: (sequence: number, cause: LossCause) => void,
   ): Promise<readonly (Body | undefined)[]> {
     const opened = await this.#open();
+    const own = opened?.account.account;
     if (rows.length > 0) this.#encrypted.add(id);
     if (opened === undefined) return rows.map(() => undefined);
     const keys = this.#getKeys(id, opened);
@@ -150,10 +161,14 @@ class Encryption implements EndToEnd, EncryptionPort {
       sealed.kind === 'commit' ? sequence : (sealed.mlsEpoch ?? 0),
     );
     keys.chain.show(rows.filter(({ sealed }) => sealed.kind === 'commit'));
+    // A commit is absent if the search for its secret failed, and maps to undefined if there is no secret.
     const secrets = new Map<number, Bytes | undefined>();
     // Process the oldest commit first, because newer commits are derived from it.
     for (const commit of [...new Set(commits)].sort((a, b) => a - b))
-      secrets.set(commit, await this.#findSecret(id, keys, commit));
+      await keys.chain.secret(commit).then(
+        (secret) => secrets.set(commit, secret),
+        () => this.#retryLater(id),
+      );
     if (opened.account.account === undefined) this.#waiting.add(id);
     else this.#repair(id, keys);
     const sources = { ...opened, id, client: this.#getClient(), chain: keys.chain };
@@ -162,7 +177,25 @@ class Encryption implements EndToEnd, EncryptionPort {
     );
     if (opened.account.renewal.isEnabled)
       this.#runDetached(() => opened.forward.secrets.recordRows(id, rows, bodies));
+    const failed = rows.filter(
+      ({ sealed }, i) =>
+        sealed.countable && !sealed.lost && !bodies[i] && secrets.has(commits[i] ?? 0),
+    );
+    if (onLost === undefined || own === undefined || failed.length === 0) return bodies;
+    const published = await opened.account.fetchPublished([]).then(
+      (found) => found.get(own.userId),
+      () => this.#retryLater(id),
+    );
+    if (published?.accountKey === toBase64(own.publicKey))
+      for (const { sequence, timeMs = 0 } of failed)
+        onLost(sequence, timeMs < (published.sinceTimeMs ?? 0) ? 'reset' : 'no-key');
+    // Another device has reset the keys, so the check will lock this one.
+    else if (published !== undefined) this.#scheduleCheck(0);
     return bodies;
+  }
+
+  isLocked(): boolean {
+    return this.#state.get().phase === 'locked';
   }
 
   async findLost(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly number[]> {
@@ -254,6 +287,7 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   async recover(code: string): Promise<void> {
     if (this.#delegate) return this.#delegate.recover(code);
+    this.#setReset(false);
     await (await this.#requireOpen()).account.recover(code);
     this.#unlock();
   }
@@ -261,7 +295,8 @@ class Encryption implements EndToEnd, EncryptionPort {
   async link(scanned?: string): ReturnType<EndToEnd['link']> {
     if (this.#delegate) return this.#delegate.link(scanned);
     const { account } = await this.#requireOpen();
-    const code = await account.show(scanned);
+    this.#setReset(false);
+    const code = await this.#entryWrites.run(() => account.show(scanned));
     const linked = this.#waitForApproval(account);
     // Avoid an unhandled rejection if the caller does not await the promise.
     linked.catch(() => undefined);
@@ -277,6 +312,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (this.#delegate) return this.#delegate.beginAnew();
     const opened = await this.#requireOpen();
     await opened.renewals.scheduleAll();
+    this.#setReset(true);
     await opened.account.beginAnew();
     await opened.renewals.run();
     this.#unlock();
@@ -290,9 +326,14 @@ class Encryption implements EndToEnd, EncryptionPort {
     await rotateKeys(opened, 'always');
   }
 
-  async keyHolders(): Promise<readonly DeviceId[]> {
-    if (this.#delegate) return this.#delegate.keyHolders();
-    return listKeyHolders(this.#getClient(), (await this.#requireOpen()).account);
+  async keyHolders(which?: 'current'): Promise<readonly DeviceId[]> {
+    if (this.#delegate) return this.#delegate.keyHolders(which);
+    const { account, groups } = await this.#requireOpen();
+    if (which !== 'current') return listKeyHolders(this.#getClient(), account);
+    const wasLocked = this.isLocked();
+    await account.check();
+    if (wasLocked && !this.isLocked()) this.#unlock();
+    return listCurrentKeyHolders(this.#getClient(), account, groups.suite);
   }
 
   async removeOtherDevices(): Promise<void> {
@@ -309,6 +350,11 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   get #replacesUnusedKeys(): boolean {
     return this.#options.replaceUnusedKeys === true && this.#getClient().isOffered() === true;
+  }
+
+  #setReset(isReset: boolean): void {
+    const { wasReset = false, ...state } = this.#state.get();
+    if (wasReset !== isReset) this.#state.set(isReset ? { ...state, wasReset: true } : state);
   }
 
   #isKnownPlain(id: ConversationId): boolean {
@@ -330,7 +376,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       if (isSealed) throw new ClientError('FEATURE_DISABLED', 'this platform cannot encrypt');
       return body;
     }
-    if (isSealed) await this.#waitForKeys(opened.account);
+    if (isSealed) await this.#waitForKeys(opened.account, sealing.onWait);
     const keys = this.#getKeys(id, opened);
     const isOutdated = isSealed && client.conversation(id)?.encryption !== 'mls';
     const sealer = await keys.getSecretFor(body, sealing, isOutdated);
@@ -354,19 +400,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     return { sealed: { ...ENVELOPE, mlsEpoch: commit, ciphertext, ...getEnvelopeFields(body) } };
   }
 
-  /** Returns undefined if the secret cannot be obtained or the server is currently unreachable. */
-  async #findSecret(
-    id: ConversationId,
-    keys: ConversationKeys,
-    commit: number,
-  ): Promise<Bytes | undefined> {
-    try {
-      return await keys.chain.secret(commit);
-    } catch {
-      this.#waiting.add(id);
-      this.#scheduleCheck(RETRY_MS);
-      return undefined;
-    }
+  /** Decrypts the conversation's waiting rows again after a request has failed. */
+  #retryLater(id: ConversationId): undefined {
+    this.#waiting.add(id);
+    this.#scheduleCheck(RETRY_MS);
   }
 
   /** Restarts the group if this account cannot decrypt the messages that other members send. */
@@ -381,6 +418,8 @@ class Encryption implements EndToEnd, EncryptionPort {
         const { memberCount = 0 } = this.#getClient().conversation(id) ?? {};
         if (memberCount > 2)
           await this.#sleep(this.#getClient().host.random() * memberCount * HEAL_MS);
+        // If another device has reset the keys, a restart would put the replaced key in the group instead of the new one.
+        await this.#opened?.account.check();
         if (await keys.isLost()) await keys.getSecret(true);
       } finally {
         this.#repairing.delete(id);
@@ -429,6 +468,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))
       await account.beginAnew();
     if (this.#replacesUnusedKeys) await account.offerUnused();
+    if (this.isLocked())
+      await this.#entryWrites.run(async () => {
+        if (account.keyNumber === 0) await deleteFormerEntry(this.#getClient());
+      });
   }
 
   /** Schedules a check, unless one is already due earlier. */
@@ -488,10 +531,11 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   /** Waits until this device has been approved. Its outgoing messages are held until then. */
-  async #waitForKeys(account: AccountKeys): Promise<void> {
+  async #waitForKeys(account: AccountKeys, onWait: EncryptOptions['onWait']): Promise<void> {
     await account.beginUse();
     while (account.account === undefined) {
       if (this.#state.get().phase === 'off') throw lockedError();
+      if (this.isLocked()) onWait?.('FEATURE_DISABLED');
       let end: () => void = () => undefined;
       await waitOrAbort(this.#stopped.signal, (resolve) => {
         end = this.#state.subscribe(resolve);
@@ -530,7 +574,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       shelf: store,
       onMembers: (keys, sequence, timeMs) =>
         this.#runDetached(() => known.observe(keys, { id, sequence }, timeMs)),
-      waitForKeys: () => this.unlockIfUnused().then(() => this.#waitForKeys(account)),
+      waitForKeys: (onWait) => this.unlockIfUnused().then(() => this.#waitForKeys(account, onWait)),
       requireEncryption: async () => {
         const { client, store: own } = this.#context ?? {};
         if (client?.mayWrite())

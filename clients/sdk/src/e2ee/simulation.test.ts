@@ -5,6 +5,8 @@ import { E2eeSimulation, type SimulationResult } from '../../test/e2ee-simulatio
 import { listFixedAndDerivedSeeds } from '../../test/test-seed.ts';
 
 const RUNS = 3;
+/** Any new request reorders a simulation, so further seeds run until every outcome has occurred. */
+const SEED_MAX = 30;
 const EXPECTED = ['opened', 'closed', 'passwordResets', 'survived', 'invalidated'] as const;
 
 describe('simulated encrypted conversations', function () {
@@ -12,12 +14,15 @@ describe('simulated encrypted conversations', function () {
 
   it('let every device decrypt what its account may read, and keep later messages from removed devices and members', async () => {
     const outcomes: SimulationResult[] = [];
-    for (const seed of listFixedAndDerivedSeeds(RUNS)) {
+    const run = async (seed: number): Promise<void> => {
       const outcome = await new E2eeSimulation({ seed, devices: 5, steps: 40 }).run();
       assert.deepEqual(outcome.faults, [], `seed ${seed}`);
       outcomes.push(outcome);
-    }
-    const missing = EXPECTED.filter((name) => outcomes.every((outcome) => outcome[name] === 0));
-    assert.deepEqual(missing, []);
+    };
+    const findMissing = (): string[] =>
+      EXPECTED.filter((name) => outcomes.every((outcome) => outcome[name] === 0));
+    for (const seed of listFixedAndDerivedSeeds(RUNS)) await run(seed);
+    for (let seed = RUNS + 1; seed <= SEED_MAX && findMissing().length > 0; seed++) await run(seed);
+    assert.deepEqual(findMissing(), []);
   });
 });

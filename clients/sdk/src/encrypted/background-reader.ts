@@ -112,6 +112,12 @@ export class BackgroundReader {
     return next;
   }
 
+  /** Whether the conversation has rows that this device is yet to read. */
+  isBehind(log: ConversationLog): boolean {
+    const isMember = log.resource.me?.role !== '';
+    return isMember && (log.cursor < log.head || this.#findHole(log) !== undefined);
+  }
+
   #findHole(log: ConversationLog | undefined): Span | undefined {
     if (log === undefined) return undefined;
     let seen: Ranges = this.#records.peek(log.id)?.seen ?? [];

@@ -4,8 +4,8 @@
  * replaced with empty placeholders. Changes to messages outside the batch become separate events.
  */
 import type { Span } from '../log/ranges.ts';
-import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import type { Readers, SealedRow } from '../e2ee/e2ee-interface.ts';
+import type { Body, ConversationId, LossCause, Message, Sequence } from '../protocol/contract.ts';
+import type { EncryptionPort, Readers, SealedRow } from '../e2ee/e2ee-interface.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { getContent, type CountedItem, type Item, toMessage, put } from './batch-items.ts';
@@ -44,8 +44,7 @@ export interface BatchDecryptionOptions {
   /** True if the contents of the log and the cache are no longer valid. */
   readonly isVoid: boolean;
   readonly decryptRows: (
-    id: ConversationId,
-    rows: readonly SealedRow[],
+    ...request: Parameters<EncryptionPort['open']>
   ) => Promise<ReadonlyMap<Sequence, Body | undefined>>;
   readonly getReaders: () => Promise<Readers | undefined>;
 }
@@ -202,12 +201,17 @@ export class BatchDecryption {
     }
     if (rows.size === 0) return;
     const ascending = [...rows.values()].sort((a, b) => a.sequence - b.sequence);
-    const contents = await this.#withRetainedReaders(await decryptRows(id, ascending));
+    const causes = new Map<Sequence, LossCause>();
+    const contents = await this.#withRetainedReaders(
+      await decryptRows(id, ascending, (sequence, cause) => causes.set(sequence, cause)),
+    );
     for (const item of this.items) {
       const { row, at } = item;
       const sealed = row[at]?.sealed;
       if (sealed === undefined) continue;
       const content = contents.get(row.sequence);
+      const lost = causes.get(row.sequence);
+      if (lost !== undefined) row[at] = { sealed: { ...sealed, lost } };
       if (content === undefined) this.#markWaiting(item, sealed);
       else {
         this.opened.add(row.sequence);

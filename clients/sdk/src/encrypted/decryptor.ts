@@ -2,7 +2,7 @@
  * Decrypts the encrypted content in sync batches before the sync state machine receives them. It only waits briefly for
  * keys. Content that cannot be decrypted yet stays encrypted until its keys arrive.
  */
-import type { SealedRow, EncryptionPort } from '../e2ee/e2ee-interface.ts';
+import type { EncryptionPort } from '../e2ee/e2ee-interface.ts';
 import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
@@ -222,18 +222,18 @@ export class Decryptor {
       id,
       record,
       isVoid,
-      decryptRows: (of, rows) => this.#decryptRows(of, rows),
+      decryptRows: (...request) => this.#decryptRows(...request),
       getReaders: async () => this.#hooks.getPort()?.readers(id),
     });
   }
 
   async #decryptRows(
-    id: ConversationId,
-    rows: readonly SealedRow[],
+    ...request: Parameters<EncryptionPort['open']>
   ): Promise<ReadonlyMap<Sequence, Body | undefined>> {
+    const [id, rows] = request;
     const port = this.#hooks.getPort();
     if (port === undefined || this.#late.has(id)) return new Map();
-    const opening = port.open(id, rows).catch(() => []);
+    const opening = port.open(...request).catch(() => []);
     const patience = this.#startDeadline();
     const contents = await Promise.race([opening, patience.over]);
     patience.end();

@@ -114,7 +114,10 @@ class LiveEncryptedConversations implements EncryptedConversations {
     this.#context = context;
     this.#records = new SealedRecords(context.store);
     this.#reader = new BackgroundReader(context, this.#records);
-    this.#search = new LocalSearch(context);
+    this.#search = new LocalSearch(context, {
+      isLocked: () => this.#port?.isLocked?.() === true,
+      isBehind: (log) => this.#reader.isBehind(log),
+    });
     this.#plaintextReasons = new PlaintextReasons(context);
     this.#infoSender = new GroupInfoSender(context, this.#records);
     this.#editCleanup = new EditCleanup(context, this.#records);

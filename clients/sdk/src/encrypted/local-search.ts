@@ -2,7 +2,9 @@
  * Searches the encrypted conversations stored on this device and merges the results with those from the server. Message
  * text stays in memory during a search, so that each subsequent keystroke is fast.
  */
-import type { FoundMessage } from '../client-interface.ts';
+import type { Found, FoundMessage } from '../client-interface.ts';
+import type { ConversationLog } from '../log/conversation-log.ts';
+import { findHoles } from '../log/ranges.ts';
 import type { Attachment, ConversationId, Message } from '../protocol/contract.ts';
 import {
   findSnippet,
@@ -28,12 +30,22 @@ export interface SearchRequest {
   readonly pageToken: string;
 }
 
-export interface SearchPage {
+export interface SearchPage extends Pick<Found, 'incomplete' | 'incompleteBecause'> {
   readonly hits?: readonly FoundMessage[];
   readonly nextPageToken?: string;
 }
 
+interface SearchHooks {
+  isLocked(): boolean;
+  isBehind(log: ConversationLog): boolean;
+}
+
+/** Why messages were not searched. `pending` ends without the user's help. */
+type Gap = NonNullable<Found['incompleteBecause']> | 'pending';
+
 interface CachedText {
+  /** Set if the message is still encrypted, and so has no text. */
+  readonly gap?: Gap;
   readonly message: SearchableMessage;
   readonly attachments: readonly Attachment[];
   readonly sequence: number;
@@ -49,14 +61,16 @@ const HELD_MS = 60_000;
 
 export class LocalSearch {
   readonly #context: EncryptionContext;
+  readonly #hooks: SearchHooks;
   readonly #texts = new Map<ConversationId, readonly CachedText[]>();
   /** Reads in progress. Concurrent callers wait for the same read. */
   readonly #reading = new Map<ConversationId, Promise<readonly CachedText[]>>();
   #cachedCount = 0;
   #cancel: (() => void) | undefined;
 
-  constructor(context: EncryptionContext) {
+  constructor(context: EncryptionContext, hooks: SearchHooks) {
     this.#context = context;
+    this.#hooks = hooks;
   }
 
   /**
@@ -68,10 +82,12 @@ export class LocalSearch {
     const untilMs = until === '' ? Number.POSITIVE_INFINITY : Number(until);
     const { client } = this.#context;
     const isAlone = isLocalOnly || client.account.features.get()?.has('search') === false;
-    const local = (await this.#find(request, isAlone)).filter(({ timeMs }) => timeMs <= untilMs);
-    if (isAlone) return { hits: local };
+    const { hits: found = [], ...coverage } = await this.#find(request, isAlone);
+    const local = found.filter(({ timeMs }) => timeMs <= untilMs);
+    if (isAlone) return { ...coverage, hits: local };
     // Show local hits immediately, and query the server for the next page.
-    if (!client.isReady() && local.length > 0) return { hits: local, nextPageToken: '-1 ' };
+    if (!client.isReady() && local.length > 0)
+      return { ...coverage, hits: local, nextPageToken: '-1 ' };
     const page = await client.connection.callWhenReady<SearchPage>('Messages.Search', {
       ...request,
       pageToken,
@@ -81,7 +97,12 @@ export class LocalSearch {
     const isLast = nextPageToken === '';
     const due = local.filter(({ timeMs }) => isLast || timeMs > oldestMs);
     const all = [...hits, ...due].sort((a, b) => b.timeMs - a.timeMs || b.sequence - a.sequence);
-    return { ...page, hits: all, nextPageToken: isLast ? '' : `${oldestMs} ${nextPageToken}` };
+    return {
+      ...page,
+      ...coverage,
+      hits: all,
+      nextPageToken: isLast ? '' : `${oldestMs} ${nextPageToken}`,
+    };
   }
 
   /** Preloads the message text of all encrypted conversations, so that it is already in memory when a search runs. */
@@ -106,20 +127,28 @@ export class LocalSearch {
   }
 
   /** Unless `isAlone` is set, skips messages sent before encryption was turned on, because the server searches those. */
-  async #find(request: SearchRequest, isAlone: boolean): Promise<readonly FoundMessage[]> {
+  async #find(request: SearchRequest, isAlone: boolean): Promise<SearchPage> {
     const { senderUserId, kind, fromTimeMs, untilTimeMs } = request;
     const terms = parseQuery(request.query);
     const hits: FoundMessage[] = [];
+    const gaps = new Set<Gap | undefined>();
     for (const log of [...this.#context.sync().machine.logs.values()]) {
       const isMeant = request.conversationId === '' || log.id === request.conversationId;
       if (!isMeant || log.resource.encryption !== 'mls') continue;
       const most = hits.length + HITS_MAX;
       const from = isAlone ? 0 : (log.resource.encryptedFrom ?? 0);
+      // Check before reading, because rows that arrive in between are not searched.
+      let missing = this.#findMissing(log);
+      await this.#context.sync().settled();
       for (const held of await this.#getTexts(log.id)) {
+        // The background reader stops at messages that it can never decrypt.
+        if (missing && held.gap === 'unavailable') missing = held.gap;
         const { message, sequence, timeMs, texts } = held;
         if (hits.length === most || sequence < from) break;
         if (senderUserId !== '' && message.senderUserId !== senderUserId) continue;
         if (timeMs < fromTimeMs || (untilTimeMs > 0 && timeMs > untilTimeMs)) continue;
+        gaps.add(held.gap);
+        if (held.gap !== undefined) continue;
         if (kind !== '' && !isOfKind(message, kind)) continue;
         const snippet = findSnippet(terms, texts);
         if (snippet === undefined) continue;
@@ -127,8 +156,25 @@ export class LocalSearch {
         const media = kind === 'media' ? { media: held.attachments.filter(isMedia) } : {};
         hits.push({ ...found, ...media, senderUserId: message.senderUserId });
       }
+      gaps.add(missing);
     }
-    return hits.sort((a, b) => b.timeMs - a.timeMs).slice(0, HITS_MAX);
+    const newest = hits.sort((a, b) => b.timeMs - a.timeMs).slice(0, HITS_MAX);
+    return { hits: newest, ...this.#describeGaps(gaps) };
+  }
+
+  /** Returns why some of the conversation's encrypted rows are not in the cache. */
+  #findMissing(log: ConversationLog): Gap | undefined {
+    if (this.#hooks.isBehind(log)) return 'pending';
+    const from = Math.max(log.first, log.resource.encryptedFrom ?? 0);
+    return findHoles(log.ranges, { from, through: log.cursor }).length > 0
+      ? 'unavailable'
+      : undefined;
+  }
+
+  #describeGaps(gaps: ReadonlySet<Gap | undefined>): SearchPage {
+    if (!gaps.has('pending'))
+      return gaps.has('unavailable') ? { incomplete: true, incompleteBecause: 'unavailable' } : {};
+    return { incomplete: true, ...(this.#hooks.isLocked() && { incompleteBecause: 'locked' }) };
   }
 
   async #getTexts(id: ConversationId): Promise<readonly CachedText[]> {
@@ -163,6 +209,11 @@ export class LocalSearch {
   }
 
   #extractText({ sequence, timeMs = 0, senderUserId = '', content }: Message): CachedText[] {
+    if (content?.sealed?.countable === true) {
+      const gap = content.sealed.lost ? 'unavailable' : 'pending';
+      const message = { senderUserId, content: {} };
+      return [{ gap, message, attachments: [], sequence, timeMs, texts: [] }];
+    }
     if (content?.message === undefined) return [];
     const { text, attachments = [], fallback = '' } = content.message;
     const files = attachments.map(({ name = '', mimeType = '' }) => ({ name, mimeType }));

@@ -23,7 +23,10 @@ export function getVersion({ changeSequence = 0, sequence, deleted }: Message): 
 
 export function pickNewer(held: Message | undefined, incoming: Message): Message {
   if (held === undefined) return incoming;
-  const newer = getVersion(incoming) > getVersion(held) ? incoming : held;
+  const step = getVersion(incoming) - getVersion(held);
+  // Learning that a message is lost does not change its version.
+  const isNowLost = step === 0 && incoming.content?.sealed?.lost && held.content?.sealed;
+  const newer = step > 0 || isNowLost ? incoming : held;
   const { thread, threadAsOf: head } =
     (incoming.threadAsOf ?? -1) < (held.threadAsOf ?? -1) ? held : incoming;
   return head === undefined || (thread === newer.thread && head === newer.threadAsOf)

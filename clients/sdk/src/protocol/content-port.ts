@@ -13,7 +13,7 @@ export interface EncryptOptions {
   readonly key: Key;
   /** Why the server rejected the previous ciphertext. Set if the keys changed in the meantime. */
   readonly refusal?: Reason;
-  /** Called while encryption waits for another user. */
+  /** Called while encryption waits for another user, or for this device to be linked. */
   readonly onWait?: ((reason: Reason) => void) | undefined;
 }
 

@@ -173,6 +173,8 @@ export interface Body {
     readonly previous?: Sequence;
     readonly expireAfterMs?: number;
     readonly mediaIds?: readonly string[];
+    /** Set by this device if the key will never arrive. */
+    readonly lost?: LossCause;
   };
   /** The user-facing notice for a commit, generated on this device. */
   readonly secured?: {
@@ -280,6 +282,9 @@ export interface Contact {
   readonly state?: 'none' | 'friend' | 'blocked';
   readonly updateTimeMs?: number;
 }
+
+/** Why a device can never decrypt a message. See `WaitingRow.lost`. */
+export type LossCause = 'reset' | 'no-key';
 
 export interface Device {
   readonly deviceId: DeviceId;

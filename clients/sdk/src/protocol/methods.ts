@@ -1899,6 +1899,7 @@ export type AccountKeys = {
   readonly sinceTimeMs?: number;
   readonly packages?: number;
   readonly stranded?: boolean;
+  readonly locked?: boolean;
 };
 
 export type ClaimedPackage = {

@@ -191,6 +191,7 @@ function toCommittedPreview(
     sender: last.senderUserId ?? '',
     mine,
     ...toPreview(last),
+    ...(last.content?.sealed && { unreadable: true }),
     deleted: last.deleted === true,
     timeMs: last.timeMs ?? 0,
     ...(mine ? { state: context.getSendState(key, last.sequence) } : {}),

@@ -3,10 +3,9 @@ import type { Found, FoundMessage, FoundStore, MessageQuery } from '../client-in
 import type { ServerCalls } from '../protocol/server-calls.ts';
 import { Cell } from '../store.ts';
 
-interface Page {
+interface Page extends Pick<Found, 'incomplete' | 'incompleteBecause'> {
   readonly hits?: readonly (Omit<FoundMessage, 'highlights'> & Partial<FoundMessage>)[];
   readonly nextPageToken?: string;
-  readonly incomplete?: boolean;
 }
 
 const NOTHING: Found = { hits: [], state: 'searching', hasMore: false };
@@ -55,19 +54,26 @@ export class MessageSearch implements FoundStore {
     const before = this.get().hits;
     try {
       let hits = before;
-      let incomplete = this.get().incomplete === true;
+      let { incomplete = false, incompleteBecause } = this.get();
       do {
         const request = { ...this.#request, pageToken: this.#pageToken };
         const page = await this.#context.callWhenReady<Page>('Messages.Search', request);
         this.#pageToken = page.nextPageToken ?? '';
         incomplete ||= page.incomplete === true;
+        incompleteBecause ??= page.incompleteBecause;
         const found = (page.hits ?? []).map((hit) => ({
           ...hit,
           highlights: hit.highlights ?? [],
         }));
         hits = [...hits, ...found];
       } while (hits.length === before.length && this.#pageToken !== '');
-      this.#cell.set({ hits, state: 'found', hasMore: this.#pageToken !== '', incomplete });
+      this.#cell.set({
+        hits,
+        state: 'found',
+        hasMore: this.#pageToken !== '',
+        incomplete,
+        ...(incompleteBecause && { incompleteBecause }),
+      });
     } catch {
       this.#cell.set({ ...this.get(), state: 'failed' });
     }

@@ -194,7 +194,9 @@ function buildMessageRow(
   const sender = message.senderUserId ?? '';
   if (message.content?.sealed !== undefined) {
     const timeMs = message.timeMs ?? 0;
-    return { is: 'waiting', key, sequence: message.sequence, timeMs, sender, mine };
+    const { lost } = message.content.sealed;
+    const { sequence } = message;
+    return { is: 'waiting', key, sequence, timeMs, sender, mine, ...(lost && { lost }) };
   }
   const row: MessageRow = {
     is: 'message',

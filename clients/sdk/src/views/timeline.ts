@@ -7,7 +7,7 @@ import type { ListMessagesAnswer, Message, Sequence } from '../protocol/contract
 import type { AttachedTimeline, ViewContext } from './view-context.ts';
 import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
-import { isCountable, pickNewer } from '../log/message-merge.ts';
+import { isControl, isCountable, pickNewer } from '../log/message-merge.ts';
 import { findWindowHoles, type Span, findSpan } from '../log/ranges.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
@@ -35,6 +35,7 @@ type Loading = 'older' | 'newer' | 'jump';
 export class WindowTimeline implements AttachedTimeline {
   readonly #hidesReplies: boolean;
   readonly #hidesBackendUpdates: boolean;
+  readonly #collapses: boolean;
   readonly #context: ViewContext;
   readonly #owner: TimelineOwner;
   readonly #builder = new RowBuilder();
@@ -66,6 +67,7 @@ export class WindowTimeline implements AttachedTimeline {
   constructor(context: ViewContext, owner: TimelineOwner, options: TimelineOptions) {
     this.#hidesReplies = options.hideThreadReplies === true;
     this.#hidesBackendUpdates = options.hideBackendUpdates === true;
+    this.#collapses = options.collapseUnreadable === true;
     this.#context = context;
     this.#owner = owner;
     const log = context.getLog(owner.id);
@@ -287,16 +289,53 @@ export class WindowTimeline implements AttachedTimeline {
     return found === undefined ? this.#loadLatest(jump) : this.#loadAround(found.sequence, jump);
   }
 
-  /** Loads a page, and continues with larger pages while they contain only hidden messages. */
+  /** Loads a page, and continues with larger pages while they contain only hidden or unreadable messages. */
   async #loadVisible(edge: 'older' | 'newer'): Promise<void> {
     const jump = this.#jumpId;
     const { size } = this.#messages;
     for (let limit = PAGE_ROWS; jump === this.#jumpId; limit = ROWS_MAX) {
       const [hiddenCount, width] = [this.#hiddenCount, this.#through - this.#from];
       await (edge === 'older' ? this.#loadOlder(limit) : this.#loadNewer(limit));
-      const hasSkipped = this.#hiddenCount > hiddenCount && this.#through - this.#from > width;
-      if (!hasSkipped || this.#messages.size !== size) return;
+      const outermost = this.#collapse().at(edge === 'older' ? 0 : -1)?.content?.sealed;
+      // Only plaintext can be readable above the messages that wait for a link or predate a reset.
+      const mayFindMore =
+        edge === 'newer' ||
+        outermost?.lost === 'no-key' ||
+        this.#context.getLog(this.#owner.id)?.resource.encryptedFrom;
+      const added = this.#messages.size - size;
+      const hasSkipped =
+        outermost && mayFindMore
+          ? added < PAGE_ROWS
+          : this.#hiddenCount > hiddenCount && added === 0;
+      if (!hasSkipped || this.#through - this.#from <= width) return;
     }
+  }
+
+  /** Drops the rows inside each run of unreadable messages. Returns the messages that can start or end a run. */
+  #collapse(): readonly Message[] {
+    if (!this.#collapses) return [];
+    const kept: Message[] = [];
+    let inside: Message[] = [];
+    for (const message of this.#sort()) {
+      const { content, deleted } = message;
+      if (deleted || isControl(content)) inside.push(message);
+      else {
+        const isInRun = (back: number): boolean => {
+          const other = kept.at(-back)?.content?.sealed;
+          return !!other && !!content?.sealed && other.lost === content.sealed.lost;
+        };
+        if (isInRun(1))
+          for (const { sequence } of [...inside, ...(isInRun(2) ? kept.splice(-1) : [])])
+            this.#messages.delete(sequence);
+        kept.push(message);
+        inside = [];
+      }
+    }
+    return kept;
+  }
+
+  #sort(): Message[] {
+    return [...this.#messages.values()].sort((a, b) => a.sequence - b.sequence);
   }
 
   async #loadOlder(limit: number): Promise<void> {
@@ -496,6 +535,7 @@ export class WindowTimeline implements AttachedTimeline {
   }
 
   #trim(side: 'oldest' | 'newest'): void {
+    if (this.#messages.size > ROWS_MAX) this.#collapse();
     const excess = this.#messages.size - ROWS_MAX;
     if (excess <= 0) return;
     const sorted = [...this.#messages.keys()].sort((a, b) => a - b);
@@ -519,7 +559,7 @@ export class WindowTimeline implements AttachedTimeline {
 
   #compute(): TimelineState {
     const log = this.#context.getLog(this.#owner.id);
-    const messages = [...this.#messages.values()].sort((a, b) => a.sequence - b.sequence);
+    const messages = this.#sort();
     const input = this.#owner.rowsInput();
     const rows = this.#builder.build({
       ...input,

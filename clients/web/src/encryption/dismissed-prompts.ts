@@ -1,4 +1,5 @@
-/** The prompts that the user can dismiss on this device. They stay dismissed until the user signs out. */
+/** The prompts that the user can dismiss on this device. They stay dismissed until the user signs out, or a reminder is due. */
+import { isRecoveryReminderDue } from '@parley/sdk/internal';
 import { preferences } from '@parley/react/internal/ui/preferences.ts';
 
 type Prompt = 'unlock' | 'recovery';
@@ -13,11 +14,14 @@ const LISTS = { devices: 'parley.dismissed-devices', chats: 'parley.dismissed-ch
 const DISMISSED_MAX = 200;
 
 export function isPromptDismissed(question: Prompt): boolean {
-  return preferences.get(KEYS[question]) === 'off';
+  const dismissedAt = preferences.get(KEYS[question]);
+  return question === 'recovery'
+    ? !isRecoveryReminderDue(dismissedAt, Date.now())
+    : dismissedAt !== null;
 }
 
 export function dismissPrompt(question: Prompt): void {
-  preferences.set(KEYS[question], 'off');
+  preferences.set(KEYS[question], String(Date.now()));
 }
 
 export function isIdDismissed(list: keyof typeof LISTS, id: string): boolean {

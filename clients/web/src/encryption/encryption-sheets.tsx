@@ -88,7 +88,7 @@ function useDeviceLink(setOpen: (open: OpenSheet) => void): void {
 
 /** Closes the sheet and shows a notice when the device is unlocked, regardless of how it was unlocked. */
 function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => void): void {
-  const { phase } = useEncryption();
+  const { phase, wasReset } = useEncryption();
   const notify = useToast();
   const before = useRef(phase);
   const hasChats = useHasEncryptedChats();
@@ -105,6 +105,6 @@ function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => voi
     const isUnlock = (open: OpenSheet): boolean =>
       open === 'unlock' || (typeof open === 'object' && 'linkWith' in open);
     setOpen((open) => (isUnlock(open) ? undefined : open));
-    if (hasChats) notify(strings.unlocked);
-  }, [phase, hasChats, setOpen, notify]);
+    if (hasChats) notify(wasReset ? strings.resetDone : strings.unlocked);
+  }, [phase, wasReset, hasChats, setOpen, notify]);
 }

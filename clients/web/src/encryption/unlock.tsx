@@ -2,10 +2,10 @@
  * Unlocks a device that is missing its account's keys. The user can link it from another device, enter the recovery
  * code, or create new keys.
  */
+import { useLinkedDevices } from '@parley/sdk/internal';
 import { type ReactNode, useCallback, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
-import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { getPlatform, isAppInstalled } from '../account/install-offer.ts';
 import { strings } from '../i18n/strings.ts';
@@ -16,7 +16,7 @@ import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/us
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
-import { useHasOtherLinkedDevice } from './use-linked-device.ts';
+import { LinkedDevices } from './linked-devices.tsx';
 
 export interface UnlockSheetProps {
   readonly onClose: () => void;
@@ -66,15 +66,31 @@ export function Unlock(): ReactNode {
   const endToEnd = useEndToEnd();
   const { hasRecovery, recoveryProblem } = useEncryption();
   const [way, setWay] = useState<'recovery' | 'reset' | undefined>(undefined);
-  const isOnlyDevice = useHasOtherLinkedDevice(true) === false;
+  const [isLost, setLost] = useState(false);
+  const devices = useLinkedDevices(endToEnd);
+  const isOnlyDevice = devices?.some(({ isSignedIn }) => isSignedIn) === false;
+  const canLink = !isOnlyDevice && !isLost;
+  const back = (): void => {
+    setLost(false);
+    setWay(undefined);
+  };
   return (
     <>
-      <p>
-        {strings.unlockWhy} {isOnlyDevice ? strings.noLinkedDevice : strings.scanWithExisting}
-      </p>
-      {!isOnlyDevice && <DeviceCode />}
+      {canLink ? (
+        <>
+          <p>
+            {strings.unlockWhy} {strings.useLinkedDevice}
+          </p>
+          <LinkedDevices devices={devices} onLost={() => setLost(true)} />
+        </>
+      ) : (
+        <p role="status">
+          {isLost ? strings.whyDeviceListed : `${strings.unlockWhy} ${strings.noLinkedDevice}`}
+        </p>
+      )}
       {recoveryProblem === 'invalidated' && <p>{strings.codeEnded}</p>}
-      {isOnlyDevice && !hasRecovery && <p>{strings.resetWithoutCode}</p>}
+      {!canLink && !hasRecovery && <p>{strings.resetWithoutCode}</p>}
+      {isLost && hasRecovery && <p>{strings.recoverThenRemove}</p>}
       {way === 'recovery' && (
         <CodeForm
           label={strings.recoveryKey}
@@ -85,23 +101,27 @@ export function Unlock(): ReactNode {
           isFirst
         />
       )}
-      {way === 'reset' ? (
-        <ResetKeys onCancel={() => setWay(undefined)} />
-      ) : (
-        <div className="card-list">
-          {hasRecovery && way !== 'recovery' && (
-            <ActionRow
-              icon="key"
-              label={strings.useRecoveryCode}
-              onClick={() => setWay('recovery')}
-            />
+      {hasRecovery && way !== 'recovery' && (
+        <button
+          type="button"
+          className={canLink ? 'button' : 'button primary'}
+          onClick={() => setWay('recovery')}
+        >
+          {strings.useRecoveryCode}
+        </button>
+      )}
+      {canLink && <DeviceCode />}
+      {!canLink && way === 'reset' && <ResetKeys onCancel={() => setWay(undefined)} />}
+      {!canLink && way !== 'reset' && (
+        <div className="picked-actions">
+          {isLost && (
+            <button type="button" className="button" autoFocus onClick={back}>
+              {strings.back}
+            </button>
           )}
-          <ActionRow
-            icon="trash"
-            label={strings.beginAnew}
-            onClick={() => setWay('reset')}
-            isDestructive
-          />
+          <button type="button" className="button danger" onClick={() => setWay('reset')}>
+            {strings.beginAnew}
+          </button>
         </div>
       )}
     </>
@@ -119,6 +139,7 @@ function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
     <section className="section" aria-label={strings.codeOfThisDevice} aria-busy={code === ''}>
       {scanned === undefined ? (
         <>
+          <p>{strings.scanWithExisting}</p>
           <LinkQr action="approve" code={code} />
           <p className="note">{strings.linkSteps}</p>
           <GroupedCode text={code} size={4} columns={4} />

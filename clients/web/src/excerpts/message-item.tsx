@@ -60,7 +60,7 @@ function MessageContent({ message }: { readonly message: Message | undefined }):
     );
   if (message.deleted) return <p className="gone">{strings.messageDeleted}</p>;
   const content = message.content?.message;
-  if (content === undefined) return <p className="gone">{strings.waitingForMessage}</p>;
+  if (content === undefined) return <p className="gone">{strings.unreadable.preview}</p>;
   const { text, poll, fallback, attachments = [] } = content;
   return (
     <>

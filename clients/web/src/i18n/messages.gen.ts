@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 816;
+export const MESSAGE_COUNT = 832;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -135,6 +135,12 @@ export type Messages = {
   markCompared: string;
   youCompared: string;
   unlockWhy: string;
+  useLinkedDevice: string;
+  lastUsed: (when: string) => string;
+  deviceLost: string;
+  devicesLost: string;
+  whyDeviceListed: string;
+  recoverThenRemove: string;
   waitingForDevice: string;
   noLinkedDevice: string;
   resetWithoutCode: string;
@@ -144,6 +150,7 @@ export type Messages = {
   beginAnew: string;
   askBeginAnew: string;
   askBeginAnewMore: string;
+  resetDone: string;
   aboutEncryption: string;
   recoveryMissing: string;
   recoveryThere: string;
@@ -161,6 +168,9 @@ export type Messages = {
   noWaitingDevice: string;
   otherDevicesNote: string;
   linkAgain: string;
+  signOutNeedsDevice: string;
+  signOutLosesCopy: string;
+  removalLeavesThis: string;
   codeOfNewDevice: string;
   letInNote: string;
   letItIn: string;
@@ -175,7 +185,6 @@ export type Messages = {
   codeEndedMore: string;
   recoveryLegacy: string;
   orTurnOffEncryption: string;
-  linkToStart: string;
   copyLinkCode: string;
   peopleTitle: string;
   nameOrUsername: string;
@@ -224,6 +233,8 @@ export type Messages = {
   searchUnavailable: string;
   searchFailed: string;
   searchIncomplete: string;
+  searchLocked: string;
+  searchUnreadable: string;
   askForwardOut: string;
   askForwardOutMore: string;
   askForwardNew: string;
@@ -329,7 +340,8 @@ export type Messages = {
   alreadyLinked: string;
   ignoreDevice: string;
   unlocked: string;
-  noThanks: string;
+  lockedList: string;
+  linkNow: string;
   askNotifications: string;
   askReload: string;
   notNow: string;
@@ -448,8 +460,12 @@ export type Messages = {
   askScannedMore: string;
   cannotApproveHere: string;
   otherDevices: string;
+  linkedDevices: string;
   askSignOutLosesKeys: string;
   askSignOutLosesKeysMore: string;
+  askSignOutWithoutKey: string;
+  signOutLosesDrafts: string;
+  removalNeedsDevice: string;
   signOutAnyway: string;
   enterOrScanCode: string;
   codeFromDevice: string;

@@ -6,7 +6,12 @@ import { useEncryption } from '@parley/react/internal/encryption/use-encryption.
 import { useLiveRequest } from '@parley/react/internal/channels/live-request.tsx';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';
-import { useConversationSearch, useDebounced, useUserSearch } from '@parley/sdk/internal';
+import {
+  describeIncompleteSearch,
+  useConversationSearch,
+  useDebounced,
+  useUserSearch,
+} from '@parley/sdk/internal';
 
 export interface MessageSearch {
   readonly search: FoundStore | undefined;
@@ -57,7 +62,7 @@ export function useMessageSearch(input: string, conversationId?: string): Messag
   if (found?.state === 'failed')
     return { search, found, phase: 'incomplete', status: strings.searchFailed };
   if (found?.incomplete)
-    return { search, found, phase: 'incomplete', status: strings.searchIncomplete };
+    return { search, found, phase: 'incomplete', status: describeIncompleteSearch(found, strings) };
   return { search, found, phase: 'done', status: problem };
 }
 

@@ -1,7 +1,9 @@
 /** Changes the password, which signs out all other devices and rotates the encryption keys. */
 import type { Auth } from '@parley/sdk/auth';
-import { type ReactNode, useRef, useState } from 'react';
-import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
+import { assessHistoryRisk, useKeySituation } from '@parley/sdk/internal';
+import { type ReactNode, useContext, useRef, useState } from 'react';
+import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
+import { describeRemovalRisk, ProtectHistoryButton } from '../encryption/removal-warning.tsx';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describePasswordError, getReason } from '@parley/react/internal/text/reason-text.ts';
@@ -23,7 +25,8 @@ interface FieldError {
 export function Password({ auth, onDone }: PasswordProps): ReactNode {
   const old = useRef<HTMLInputElement>(null);
   const [isDone, setDone] = useState(false);
-  const { phase } = useEncryption();
+  const keys = useKeySituation(useContext(EncryptionContext));
+  const risk = assessHistoryRisk('others', keys);
   const [keyStatus, changeKeys, isCodeMissing] = useKeyRotation();
   const { submit, error: fieldError } = useAction((error): FieldError => {
     const isOld = getReason(error) === 'LOGIN_FAILED';
@@ -36,7 +39,7 @@ export function Password({ auth, onDone }: PasswordProps): ReactNode {
       newPassword: readField(form, 'new'),
     });
     setDone(true);
-    if (phase === 'ready') changeKeys('others');
+    if (keys.state.phase === 'ready') changeKeys('others');
   });
   if (isDone) return <PasswordChanged {...{ keyStatus, isCodeMissing, onDone }} />;
   return (
@@ -73,7 +76,13 @@ export function Password({ auth, onDone }: PasswordProps): ReactNode {
         </p>
       </div>
       {fieldError?.isOld === false && <ErrorMessage text={fieldError.text} />}
-      <button type="submit" className="button primary">
+      {risk !== 'none' && (
+        <>
+          <p role="status">{describeRemovalRisk(risk)}</p>
+          <ProtectHistoryButton risk={risk} />
+        </>
+      )}
+      <button type="submit" className={risk === 'none' ? 'button primary' : 'button'}>
         {strings.changePassword}
       </button>
     </form>

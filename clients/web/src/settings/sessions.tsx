@@ -1,18 +1,27 @@
 /** Lists the user's sessions, and signs out one device or all other devices. */
 import type { Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useContext } from 'react';
+import { type ReactNode, useCallback, useContext, useState } from 'react';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import {
   EncryptionContext,
   useEncryption,
 } from '@parley/react/internal/encryption/use-encryption.ts';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
+import { describeRemovalRisk, ProtectHistoryButton } from '../encryption/removal-warning.tsx';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { strings } from '../i18n/strings.ts';
-import { listSessions, removeDevices, revokeSessions } from '@parley/sdk/internal';
+import {
+  assessHistoryRisk,
+  type HistoryRisk,
+  listSessions,
+  removeDevices,
+  revokeSessions,
+  useKeySituation,
+} from '@parley/sdk/internal';
 
 export function Sessions(): ReactNode {
   const client = useClient();
@@ -37,6 +46,15 @@ export function Sessions(): ReactNode {
       // them now.
       update(() => all.filter(({ deviceId }) => !removed.includes(deviceId)));
     }, ended);
+  const keys = useKeySituation(endToEnd);
+  const [chosen, setChosen] = useState<readonly Session[]>();
+  const assess = (ended: readonly Session[]): HistoryRisk =>
+    assessHistoryRisk(
+      ended.map(({ deviceId }) => deviceId),
+      keys,
+    );
+  const request = (ended: readonly Session[]): void =>
+    assess(ended) === 'none' ? end(ended) : setChosen(ended);
   const others = (sessions ?? []).filter((session) => session.current !== true);
   return (
     <>
@@ -47,7 +65,7 @@ export function Sessions(): ReactNode {
           <SessionItem
             key={session.sessionId || session.deviceId}
             session={session}
-            revoke={() => end([session])}
+            revoke={() => request([session])}
           />
         ))}
       </ul>
@@ -55,13 +73,52 @@ export function Sessions(): ReactNode {
         <p className="note">{strings.signedOutWithKeysNote}</p>
       )}
       {keyStatus}
-      {others.length > 0 && (
-        <button type="button" className="button danger" onClick={() => end(others)}>
+      {chosen !== undefined && (
+        <ConfirmRemoval
+          key={chosen.map(({ deviceId }) => deviceId).join()}
+          ended={chosen}
+          risk={assess(chosen)}
+          onCancel={() => setChosen(undefined)}
+          onConfirm={() => {
+            setChosen(undefined);
+            end(chosen);
+          }}
+        />
+      )}
+      {chosen === undefined && others.length > 0 && (
+        <button type="button" className="button danger" onClick={() => request(others)}>
           {strings.signOutOthers}
         </button>
       )}
     </>
   );
+}
+
+interface ConfirmRemovalProps {
+  readonly ended: readonly Session[];
+  /** Becomes `none` when the user has taken the offered step. */
+  readonly risk: HistoryRisk;
+  readonly onCancel: () => void;
+  readonly onConfirm: () => void;
+}
+
+function ConfirmRemoval({ ended, risk, ...answers }: ConfirmRemovalProps): ReactNode {
+  const [only] = ended.length === 1 ? ended : [];
+  const isSafe = risk === 'none';
+  return (
+    <InlineConfirm
+      question={only ? strings.signOutDevice(getDeviceName(only)) : strings.signOutOthers}
+      follows={isSafe ? '' : describeRemovalRisk(risk)}
+      yes={isSafe ? strings.signOut : strings.signOutAnyway}
+      {...answers}
+    >
+      {!isSafe && <ProtectHistoryButton risk={risk} />}
+    </InlineConfirm>
+  );
+}
+
+function getDeviceName({ deviceName, platform }: Session): string {
+  return deviceName || platform || strings.aDevice;
 }
 
 function SessionItem({ session, revoke }: { session: Session; revoke: () => void }): ReactNode {
@@ -71,7 +128,7 @@ function SessionItem({ session, revoke }: { session: Session; revoke: () => void
     lastSeenTimeMs === undefined ? '' : strings.lastSeen(times.formatShort(lastSeenTimeMs));
   const isSignedOut = session.sessionId === '';
   const status = isSignedOut ? strings.signedOutWithKeys : seen;
-  const name = session.deviceName || session.platform || strings.aDevice;
+  const name = getDeviceName(session);
   return (
     <li className="person" data-session={session.sessionId}>
       <span className="stack">

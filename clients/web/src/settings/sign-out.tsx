@@ -1,40 +1,42 @@
-/** Signs out of this device. Shows a warning first if signing out could delete the only copy of the encryption keys. */
-import { type ReactNode, useState } from 'react';
+/** Signs out of this device. Without a recovery key, it first says what could be lost and offers to create one. */
+import { assessHistoryRisk, useKeySituation } from '@parley/sdk/internal';
+import { type ReactNode, useContext, useState } from 'react';
 import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
-import {
-  useEncryption,
-  useHasEncryptedChats,
-} from '@parley/react/internal/encryption/use-encryption.ts';
+import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
 import { hasUsedProvider } from '../account/provider.ts';
-import { useHasOtherLinkedDevice } from '../encryption/use-linked-device.ts';
+import { LinkedDevices } from '../encryption/linked-devices.tsx';
 import { strings } from '../i18n/strings.ts';
 
 export function SignOut(props: { isGuest: boolean; signOut: () => void }): ReactNode {
-  const [isConfirming, setConfirming] = useState(false);
+  const [step, setStep] = useState<'idle' | 'confirming' | 'devices-lost'>('idle');
   const show = useEncryptionSheet();
-  const { phase, hasRecovery } = useEncryption();
-  const usesKeys = useHasEncryptedChats() && phase === 'ready';
-  const needsOtherDevice = usesKeys && !hasRecovery;
-  const hasOtherDevice = useHasOtherLinkedDevice(needsOtherDevice);
-  const cancel = (): void => setConfirming(false);
-  if (!isConfirming) {
+  const keys = useKeySituation(useContext(EncryptionContext));
+  const risk = assessHistoryRisk(
+    'sign-out',
+    step === 'devices-lost' ? { ...keys, devices: [] } : keys,
+  );
+  const cancel = (): void => setStep('idle');
+  if (step === 'idle') {
     return (
-      <button type="button" className="button danger" onClick={() => setConfirming(true)}>
+      <button type="button" className="button danger" onClick={() => setStep('confirming')}>
         {strings.signOutHere}
       </button>
     );
   }
-  // Also show the warning if we couldn't check with the server.
-  if (needsOtherDevice && hasOtherDevice !== true) {
+  if (risk === 'lost' || risk === 'needs-device') {
+    const isLost = risk === 'lost';
     return (
       <InlineConfirm
-        question={strings.askSignOutLosesKeys}
-        follows={strings.askSignOutLosesKeysMore}
+        key={step}
+        question={isLost ? strings.askSignOutLosesKeys : strings.askSignOutWithoutKey}
+        follows={isLost ? strings.askSignOutLosesKeysMore : strings.signOutNeedsDevice}
         yes={strings.signOutAnyway}
         onCancel={cancel}
         onConfirm={props.signOut}
       >
+        {!isLost && <LinkedDevices devices={keys.devices} onLost={() => setStep('devices-lost')} />}
+        {!isLost && <p className="note">{strings.signOutLosesDrafts}</p>}
         <button type="button" className="button primary" onClick={() => show('recovery')}>
           {strings.makeRecoveryCode}
         </button>
@@ -43,7 +45,8 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
   }
   const follows = [
     strings.askSignOutMore,
-    usesKeys && strings.linkAgain,
+    risk === 'needs-key' && strings.linkAgain,
+    risk === 'local-copy' && strings.signOutLosesCopy,
     hasUsedProvider() && strings.askSignOutSso,
   ]
     .filter(Boolean)

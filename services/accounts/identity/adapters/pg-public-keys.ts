@@ -76,6 +76,18 @@ const DEVICE_ID_TEXT = `'dev_' || (select string_agg(substr('0123456789abcdefghj
     1), '' order by i) from generate_series(0, 25) i)`;
 
 /**
+ * A device that signs out and in again keeps its ID and its row in `keyed_devices`, so its `device/` entry must also have
+ * the account's signature. An entry without one has at most 64 bytes.
+ */
+const IS_LOCKED = `coalesce((select not exists (select 1 from keyed_devices m join vault_entries v
+      on v.user_id = m.user_id and v.name = ('device/' || ${DEVICE_ID_TEXT}) collate "C"
+      where m.device_id = d.device_id and length(v.sealed) > 64)
+    from (select s.device_id from sessions s join devices e on e.device_id = s.device_id
+      where s.user_id = k.user_id and s.revoked_at is null
+        and s.refresh_expires_at > $3 and s.expires_at > $3
+      order by greatest(s.last_seen_at, e.last_seen_at) desc limit 1) d), false)`;
+
+/**
  * Ended sessions are ignored when checking devices. A device without keys is no obstacle if it has a `capable/` entry
  * and can still get the keys. Other clients cannot encrypt, or would send plaintext without a warning.
  * A bot is never considered ready for encryption, so its direct
@@ -84,6 +96,7 @@ const DEVICE_ID_TEXT = `'dev_' || (select string_agg(substr('0123456789abcdefghj
 const FIND: Statement = {
   name: 'account_keys_find',
   text: `select k.user_id, k.account_key, k.since_at, is_person and is_lost as is_stranded,
+      is_person and ${IS_LOCKED} as is_locked,
       is_person and not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
         where s.user_id = k.user_id and s.revoked_at is null
           and s.refresh_expires_at > $3 and s.expires_at > $3
@@ -148,6 +161,7 @@ export class PgPublicKeys {
       accountKey: new Uint8Array(readBytes(row, 'account_key')),
       ready: row['is_ready'] === true,
       ...(row['is_stranded'] === true && { stranded: true as const }),
+      ...(row['is_locked'] === true && { locked: true as const }),
       sinceTimeMs: readTime(row, 'since_at'),
       packages: readNumber(row, 'packages'),
     }));

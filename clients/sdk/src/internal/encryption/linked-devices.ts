@@ -1,21 +1,45 @@
-/** Checks whether the user has another device that could be used to link this one. */
+/** Lists the user's other devices that were linked. Any of them may have lost its keys without notifying the server. */
 import type { Devices } from '../../account-interface.ts';
 import type { EndToEnd } from '../../e2ee/e2ee-interface.ts';
 
-/** A device without a session does not count, because signing out on a device deletes its keys. */
-export async function hasOtherLinkedDevice(
-  devices: Pick<Devices, 'sessions'>,
-  endToEnd: Pick<EndToEnd, 'keyHolders' | 'waitingDevices'>,
-): Promise<boolean> {
-  const [sessions, holders, waiting] = await Promise.all([
+export interface LinkedDevice {
+  readonly deviceId: string;
+  /** Empty if the device did not provide a name. */
+  readonly name: string;
+  /** 0 if the server does not know. */
+  readonly lastUsedMs: number;
+  /** Signing out on a device deletes its keys, but an expired session does not. */
+  readonly isSignedIn: boolean;
+}
+
+/** Returns the most recently used device first. Also updates `endToEnd.state`. */
+export async function listLinkedDevices(
+  devices: Pick<Devices, 'sessions' | 'list'>,
+  endToEnd: Pick<EndToEnd, 'keyHolders'>,
+): Promise<readonly LinkedDevice[]> {
+  const [sessions, known, holders] = await Promise.all([
     devices.sessions(),
-    endToEnd.keyHolders(),
-    // A device that signed out and back in is still listed as a key holder.
-    endToEnd.waitingDevices(),
+    devices.list(),
+    endToEnd.keyHolders('current'),
   ]);
   const here = sessions.find(({ current }) => current === true)?.deviceId;
-  return sessions.some(
-    ({ deviceId }) =>
-      deviceId !== here && holders.includes(deviceId) && !waiting.includes(deviceId),
-  );
+  return known
+    .filter(({ deviceId }) => deviceId !== here && holders.includes(deviceId))
+    .map(({ deviceId, name, platform, lastSeenTimeMs = 0 }) => {
+      const own = sessions.filter((session) => session.deviceId === deviceId);
+      return {
+        deviceId,
+        name: name || platform || '',
+        lastUsedMs: Math.max(lastSeenTimeMs, ...own.map((each) => each.lastSeenTimeMs ?? 0)),
+        isSignedIn: own.length > 0,
+      };
+    })
+    .sort((a, b) => b.lastUsedMs - a.lastUsedMs);
+}
+
+/** @deprecated A session does not prove that a device still has its keys. Show `listLinkedDevices` to the user. */
+export async function hasOtherLinkedDevice(
+  ...sources: Parameters<typeof listLinkedDevices>
+): Promise<boolean> {
+  return (await listLinkedDevices(...sources)).some(({ isSignedIn }) => isSignedIn);
 }

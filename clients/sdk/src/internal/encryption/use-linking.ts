@@ -2,7 +2,8 @@
 import { useCallback, useEffect, useState } from 'react';
 import type { EndToEnd } from '../../e2ee/e2ee-interface.ts';
 import { useClient, useStore } from '../../react.ts';
-import { hasOtherLinkedDevice } from './linked-devices.ts';
+import type { KeySituation } from './history-risk.ts';
+import { type LinkedDevice, listLinkedDevices } from './linked-devices.ts';
 import { findWaitingDevices, type WaitingDevice } from './waiting-devices.ts';
 
 type Poll<T> =
@@ -26,13 +27,28 @@ export function useWaitingDevice(
 }
 
 /** Returns undefined before the first response and after an error. */
-export function useHasOtherLinkedDevice(endToEnd: EndToEnd | undefined): boolean | undefined {
+export function useLinkedDevices(
+  endToEnd: EndToEnd | undefined,
+): readonly LinkedDevice[] | undefined {
   const { devices } = useClient();
   const load = useCallback(
-    async () => endToEnd && hasOtherLinkedDevice(devices, endToEnd),
+    async () => endToEnd && listLinkedDevices(devices, endToEnd),
     [devices, endToEnd],
   );
   return usePolling(endToEnd && load, () => LINKED_POLL_MS)?.value;
+}
+
+/** @deprecated Use `useLinkedDevices`. */
+export function useHasOtherLinkedDevice(endToEnd: EndToEnd | undefined): boolean | undefined {
+  return useLinkedDevices(endToEnd)?.some(({ isSignedIn }) => isSignedIn);
+}
+
+/** Returns the input of `assessHistoryRisk`, and keeps it up to date. */
+export function useKeySituation(endToEnd: EndToEnd | undefined): KeySituation {
+  const state = useStore(endToEnd?.state) ?? { phase: 'off', hasRecovery: false };
+  const hasChats = useStore(useClient().encrypted?.inUse) === true;
+  const devices = useLinkedDevices(hasChats && state.phase !== 'off' ? endToEnd : undefined);
+  return { state, hasChats, devices };
 }
 
 /** Unlocks this device if the account has never used its keys. Returns true until the device's phase is up to date. */

@@ -34,7 +34,7 @@ export async function findUsersAtRisk(client: Client, of: string[] | string): Pr
   return found;
 }
 
-async function listMembers(client: Client, conversationId: string): Promise<string[]> {
+export async function listMembers(client: Client, conversationId: string): Promise<string[]> {
   const ids: string[] = [];
   let pageToken = '';
   for (let page = 0; page < PAGES_MAX; page++) {

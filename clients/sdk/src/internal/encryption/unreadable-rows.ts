@@ -1,0 +1,55 @@
+/** Turns consecutive messages that this device cannot read into one row, and decides what that row says. */
+import type { Info } from '../../conversation-interface.ts';
+import type { Row, WaitingRow } from '../../message-interface.ts';
+
+interface UnreadableRun extends WaitingRow {
+  /** The first message of the run. The other fields describe the last. */
+  readonly from?: number;
+}
+
+export interface Unreadable {
+  readonly cause: NonNullable<WaitingRow['lost']> | 'locked' | 'waiting';
+  readonly isSeveral: boolean;
+  /** True if this user has reported some of the messages to their senders, who can resend them. */
+  readonly isReported: boolean;
+}
+
+/** Returns `rows` itself if it has no unreadable messages. */
+export function collapseUnreadable(
+  rows: readonly Row[],
+  plaintextThrough: number | undefined,
+): readonly Row[] {
+  if (!rows.some(({ is }) => is === 'waiting')) return rows;
+  const shown: (Row | UnreadableRun)[] = [];
+  for (const row of rows) {
+    const at = shown.findLastIndex((each) => each.is !== 'message' || !each.deleted);
+    const before: Row | UnreadableRun | undefined = shown[at];
+    if (row.is === 'waiting' && before?.is === 'waiting' && before.lost === row.lost) {
+      shown.length = at;
+      shown.push({ ...row, from: getFirst(before) });
+    } else shown.push(row);
+  }
+  // Do not offer to load more of the same. The timeline applies the same rule.
+  const [top, next] = shown;
+  const isAllAbove = next?.is === 'waiting' && 'from' in next && next.lost !== 'no-key';
+  return top?.is === 'hole' && isAllAbove && !plaintextThrough ? shown.slice(1) : shown;
+}
+
+export function explainUnreadable(
+  row: WaitingRow,
+  reader: Pick<Info, 'undecrypted'> & { readonly me: string; readonly isLocked: boolean },
+): Unreadable {
+  const first = getFirst(row);
+  return {
+    cause: row.lost ?? (reader.isLocked ? 'locked' : 'waiting'),
+    isSeveral: first < row.sequence,
+    isReported: (reader.undecrypted ?? []).some(
+      ({ userId, from, through }) =>
+        userId === reader.me && from <= row.sequence && first <= through,
+    ),
+  };
+}
+
+function getFirst(row: UnreadableRun): number {
+  return row.from ?? row.sequence;
+}

@@ -1,0 +1,167 @@
+// @requires chromium
+// @group browser-1
+// @covers clients/web/src/encryption clients/web/src/settings clients/react/src/timeline/waiting-row clients/react/src/timeline/locked-recipients clients/sdk/src/internal/encryption
+/**
+ * The screens of a user who loses browsers. `system/encryption/lost-devices.full.test.ts` covers every order. Set
+ * SCREENSHOTS to a folder to save each screen at two sizes.
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'mocha';
+import type { Page } from 'playwright-core';
+import { checkAccessibility } from './accessibility-check.ts';
+import { BrowserFixture } from './browser-fixture.ts';
+import { RunningServer } from './running-server.ts';
+import {
+  find,
+  openDirect,
+  openEncryptionSettings,
+  openFromList,
+  pageErrors,
+  readTexts,
+  send,
+  signIn,
+  signUp,
+  uniqueUsername,
+  waitForRows,
+} from './user-actions.ts';
+
+const RESET = 'Messages from before you reset encryption';
+
+const press = (page: Page, name: string): Promise<void> =>
+  page.getByRole('button', { name, exact: true }).last().click();
+
+async function check(page: Page, screen: string, text: string): Promise<void> {
+  await page.getByText(text).first().waitFor();
+  await checkAccessibility(page, screen);
+  const folder = process.env['SCREENSHOTS'];
+  if (folder === undefined) return;
+  for (const width of [390, 1200]) {
+    await page.setViewportSize({ width, height: 800 });
+    await page.screenshot({
+      path: join(folder, `web-${screen}-${width}.png`),
+      animations: 'disabled',
+    });
+  }
+}
+
+describe('a user who loses browsers', () => {
+  const fixture = new BrowserFixture();
+  const server = new RunningServer({ PARLEY_ENCRYPTION: 'on' });
+  const dadName = uniqueUsername('dad');
+  let mum: Page;
+  let dad: Page;
+  const openBrowser = async (): Promise<Page> =>
+    signIn(await fixture.newDevice({}, server), dadName);
+
+  async function arrive(username: string, name: string): Promise<Page> {
+    const page = await signUp(await fixture.newDevice({}, server), username, name);
+    await openEncryptionSettings(page);
+    await page.getByRole('button', { name: 'Link a device' }).waitFor();
+    await page.keyboard.press('Escape');
+    return page;
+  }
+
+  before(async () => {
+    await Promise.all([fixture.start(), server.start()]);
+    mum = await arrive(uniqueUsername('mum'), 'Maria Okafor');
+    dad = await arrive(dadName, 'Daniel Okafor');
+    await openDirect(mum, dadName);
+    for (const text of ['Dinner at six', 'Bring bread']) await send(mum, text);
+    await openFromList(dad, 'Maria Okafor');
+    await send(dad, 'On my way');
+    await waitForRows(mum, (rows) => rows.length === 3);
+  });
+  after(async () => {
+    await fixture.stop();
+    await server.stop();
+    assert.deepEqual(pageErrors.splice(0), []);
+  });
+
+  it('sees the cleared browser named, and both sides learn why messages wait', async () => {
+    await check(dad, 'reminder', 'If you lose this device or clear its data');
+    await dad.context().close();
+    dad = await openBrowser();
+    await check(dad, 'unlock', 'Last used:');
+    await press(dad, 'Later');
+    await dad.getByText('Encrypted message', { exact: true }).waitFor();
+    await check(dad, 'locked-list', 'This device can’t read your encrypted chats.');
+    await send(mum, 'Are you there?');
+    await check(mum, 'sender', 'Daniel Okafor last used a device that isn’t linked');
+    await openFromList(dad, 'Maria Okafor');
+    await send(dad, 'Call me');
+    await check(dad, 'locked-chat', 'Your messages wait until you link this device.');
+    assert.equal(await dad.locator('.unreadable').count(), 1);
+  });
+
+  it('is warned before signing out the linked browser from the unlinked one', async () => {
+    await press(dad, 'Settings');
+    await press(dad, 'Signed-in devices');
+    await press(dad, 'Sign out all other devices');
+    await check(dad, 'locked-removal', 'Link it first.');
+    await dad.keyboard.press('Escape');
+    await dad.getByRole('dialog').waitFor({ state: 'detached' });
+  });
+
+  it('sees one line for the lost history after a reset, and an incomplete search', async () => {
+    await press(dad, 'Link this device');
+    await press(dad, 'I no longer have this device');
+    await check(dad, 'device-lost', 'Earlier encrypted messages can’t be recovered.');
+    await press(dad, 'Reset encryption');
+    await dad.getByText('Reset encryption?').waitFor();
+    await press(dad, 'Reset encryption');
+    await dad.getByText('You can read new messages, but not earlier ones.').waitFor();
+    await waitForRows(mum, (rows) => rows.at(-1)?.text === 'Call me');
+    await send(mum, 'Welcome back');
+    await waitForRows(dad, (rows) => rows.length === 2);
+    await mum.getByText('last used a device').waitFor({ state: 'detached' });
+    await check(dad, 'after-reset', RESET);
+    assert.equal(await dad.locator('.unreadable').count(), 1);
+    await dad.reload();
+    await dad.getByText(RESET).waitFor();
+    await find(dad, 'dinner');
+    await check(dad, 'search', 'weren’t searched, because they aren’t available');
+    await dad.reload();
+  });
+
+  it('is offered a recovery key despite a closed private window, and gets the messages back', async () => {
+    const window = await openBrowser();
+    const link = await window.locator('.link-qr[data-link]').getAttribute('data-link');
+    await openEncryptionSettings(dad);
+    await press(dad, 'Link a device');
+    await dad.getByLabel('Or enter the code from the new device').fill(String(link).slice(-19));
+    await press(dad, 'Link device');
+    await window.getByText('You can now read your encrypted messages').waitFor();
+    await window.context().close();
+    await press(dad, 'Back');
+    await press(dad, 'Change password');
+    await check(dad, 'password', 'this may become the only device with your keys');
+    await press(dad, 'Back');
+    await press(dad, 'Signed-in devices');
+    await press(dad, 'Sign out all other devices');
+    await check(dad, 'removal', 'this may become the only device with your keys');
+    await press(dad, 'Back');
+
+    await press(dad, 'Sign out of this device');
+    await check(dad, 'sign-out', 'Last used:');
+    await press(dad, 'I no longer have this device');
+    await dad.getByText('Sign out and lose your encrypted messages?').waitFor();
+    await press(dad, 'Create a recovery key');
+    const key = await dad.locator('.grouped', { hasText: /\w{4}/ }).innerText();
+    await press(dad, 'Done');
+    await dad.getByText('you’ll need another linked device or your recovery key').waitFor();
+    await press(dad, 'Sign out');
+    await dad.getByLabel('Username').waitFor();
+
+    dad = await openBrowser();
+    await press(dad, 'I no longer have this device');
+    await check(dad, 'device-lost-with-key', 'Your recovery key restores your messages.');
+    await press(dad, 'Use recovery key');
+    await dad.getByRole('textbox', { name: 'Recovery key' }).fill(key.replaceAll(/\s+/g, ' '));
+    await press(dad, 'Link this device');
+    await openFromList(dad, 'Maria Okafor');
+    await waitForRows(dad, (rows) => rows.length === 2);
+    assert.deepEqual(await readTexts(dad), ['Call me', 'Welcome back']);
+    await dad.getByText(RESET).waitFor();
+  });
+});

@@ -1,0 +1,114 @@
+/** A family member's device, and the SDK state that its screens render. */
+import { type Client, createClient, type Found, memoryStore, type Timeline } from '@parley/sdk';
+import { type Auth, createAuth } from '@parley/sdk/auth';
+import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
+import {
+  assessHistoryRisk,
+  collapseUnreadable,
+  explainUnreadable,
+  type HistoryRisk,
+  type KeyDeletion,
+  type LinkedDevice,
+  listLinkedDevices,
+} from '@parley/sdk/internal';
+import { nodeWebSocket } from '@parley/sdk/node';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+
+export const PASSWORD = 'correct horse battery';
+
+export class FamilyDevice {
+  readonly name: string;
+  readonly auth: Auth;
+  client!: Client;
+  e2ee!: EndToEnd;
+  userId = '';
+  readonly #url: string;
+  readonly #username: string;
+  readonly #store = memoryStore();
+
+  constructor(url: string, username: string, name: string) {
+    this.#url = url;
+    this.#username = username;
+    this.name = name;
+    this.auth = createAuth({ url, device: { name } });
+  }
+
+  /** Like a page that stays open, a device that signs in again asks for its former ID. */
+  async start(how: 'signUp' | 'logIn', phase: 'ready' | 'locked'): Promise<this> {
+    const account = { username: this.#username, password: PASSWORD };
+    this.userId = (await this.auth[how](account)).userId;
+    this.e2ee = endToEnd({ replaceUnusedKeys: true, packagesMax: 4 });
+    this.client = createClient({
+      url: this.#url,
+      credential: (why) => this.auth.credential(why),
+      transports: [await nodeWebSocket()],
+      e2ee: this.e2ee,
+      store: this.#store,
+    });
+    await this.client.start();
+    await waitFor(() => this.client.connection.get().phase === 'live', 'the connection');
+    await this.e2ee.keyHolders('current');
+    await this.waitForPhase(phase);
+    return this;
+  }
+
+  waitForPhase(phase: string): Promise<unknown> {
+    return waitFor(() => this.e2ee.state.get().phase === phase, `${this.name} to be ${phase}`);
+  }
+
+  async signOut(): Promise<void> {
+    await this.client.signOut(true);
+    await this.auth.signOut();
+  }
+
+  async linkFrom(other: FamilyDevice): Promise<void> {
+    const { code, linked } = await this.e2ee.link();
+    await other.e2ee.approve(code);
+    await linked;
+  }
+
+  async send(id: string, body: string): Promise<void> {
+    await this.client.conversation(id).send({ text: { body } }).accepted;
+  }
+
+  /** The devices that the unlock screen and the sign-out warning name. */
+  async listNamed(): Promise<readonly LinkedDevice[]> {
+    const devices = await listLinkedDevices(this.client.devices, this.e2ee);
+    return devices.filter(({ isSignedIn }) => isSignedIn);
+  }
+
+  async assess(action: KeyDeletion): Promise<HistoryRisk> {
+    const devices = await listLinkedDevices(this.client.devices, this.e2ee);
+    const hasChats = this.client.encrypted?.inUse.get() === true;
+    return assessHistoryRisk(action, { state: this.e2ee.state.get(), hasChats, devices });
+  }
+
+  open(id: string): Timeline {
+    return this.client
+      .conversation(id)
+      .timeline('latest', { collapseUnreadable: true, keepOpen: true });
+  }
+
+  /** Returns the texts, with `[cause]` for each line that replaces unreadable messages. */
+  readLines(timeline: Timeline): string[] {
+    const reader = { me: this.userId, isLocked: this.e2ee.state.get().phase === 'locked' };
+    return collapseUnreadable(timeline.get().rows, 0).flatMap((row) => {
+      if (row.is === 'waiting') return `[${explainUnreadable(row, reader).cause}]`;
+      return row.is === 'message' ? (row.content?.text?.body ?? '') : [];
+    });
+  }
+
+  async see(id: string, lines: readonly string[]): Promise<void> {
+    const timeline = this.open(id);
+    await waitFor(
+      () => this.readLines(timeline).join('|') === lines.join('|'),
+      () => `${this.name} to show ${lines.join('|')}, not ${this.readLines(timeline).join('|')}`,
+    ).finally(() => timeline.close());
+  }
+
+  async search(text: string): Promise<Found> {
+    const search = this.client.search({ text });
+    await search.more();
+    return search.get();
+  }
+}
