@@ -1,4 +1,4 @@
-// @gate
+// @covers platform/jobs server/workers
 /** The scaling test's row for background work. PostgreSQL counts the pages of every statement that an idle node runs. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
