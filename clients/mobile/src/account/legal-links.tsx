@@ -6,16 +6,15 @@ import type { ServerInfo } from './find-server.ts';
 
 interface LegalLinksProps {
   readonly server: ServerInfo | undefined;
-  /** True on a screen that can create an account or a guest. */
-  readonly canJoin?: boolean;
+  readonly isSignedIn?: boolean;
 }
 
-export function LegalLinks({ server, canJoin = false }: LegalLinksProps) {
+export function LegalLinks({ server, isSignedIn = false }: LegalLinksProps) {
   const { termsUrl, privacyUrl } = server ?? {};
   if (!termsUrl && !privacyUrl) return null;
   return (
     <View>
-      {canJoin && !!termsUrl && (
+      {!isSignedIn && !!termsUrl && (
         <Label size="small" color="muted" style={{ textAlign: 'center' }}>
           {strings.termsConsent}
         </Label>

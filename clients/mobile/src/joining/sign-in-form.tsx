@@ -79,10 +79,7 @@ export function SignInForm(props: SignInFormProps) {
             <Button label={strings.joinAsGuest} onPress={() => show('guest')} />
           )}
           {!canSignUp && mode === 'sign-in' && <Banner text={strings.signupClosed} />}
-          <LegalLinks
-            server={server}
-            canJoin={mode !== 'sign-in' || policy.provider !== undefined}
-          />
+          <LegalLinks server={server} />
         </>
       }
     >

@@ -97,7 +97,7 @@ export function SettingsScreen({ navigation }: ScreenProps<'settings'>) {
               : { detail: strings.askAdminToDelete })}
           />
         </Section>
-        <LegalLinks server={server} />
+        <LegalLinks server={server} isSignedIn />
       </ScrollView>
       {isConfirming && <SignOutSheet onClose={() => setConfirming(false)} />}
     </Screen>
