@@ -748,7 +748,7 @@ AccountKeys.ready: True if every device that has used the account in the last 30
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
 AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots.
-AccountKeys.locked: True if the signed-in device that the user used most recently does not have the keys. Always false for bots.
+AccountKeys.locked: True if the signed-in device that the user used most recently does not have the keys. Always false for bots, and for users who hide their last-seen time from you.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.
 VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\`, \`keys/\` or \`capable/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.

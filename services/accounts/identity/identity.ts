@@ -471,8 +471,14 @@ export class Identity {
   }
 
   /** Accepts up to 200 IDs. Pass an empty list to get the caller's own keys. Users who don't have keys are omitted. */
-  findKeys(caller: Caller, userIds: readonly string[]): Promise<readonly AccountKeys[]> {
-    return this.#publicKeys.find(caller, userIds);
+  async findKeys(caller: Caller, userIds: readonly string[]): Promise<readonly AccountKeys[]> {
+    const found = await this.#publicKeys.find(caller, userIds);
+    // `locked` changes when a user switches devices, so it reveals their activity.
+    const lockedIds = found.filter(({ locked }) => locked).map(({ userId }) => userId);
+    const hiding = await this.#profiles.filterHidingLastSeen(caller.userId, lockedIds);
+    return found.map(({ locked, ...keys }) =>
+      locked && !hiding.includes(keys.userId) ? { ...keys, locked } : keys,
+    );
   }
 
   /** Exclusively claims one key package for each of up to 200 users. Rejects with KEYS_EXHAUSTED if any of them has run out. */

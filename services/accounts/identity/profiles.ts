@@ -100,6 +100,23 @@ export class Profiles {
     return ids.includes(SYSTEM_USER_ID) ? [...users, SYSTEM_PROFILE] : users;
   }
 
+  /** Returns the users who hide their last-seen time from `viewer`. */
+  async filterHidingLastSeen(
+    viewer: UserId,
+    userIds: readonly UserId[],
+  ): Promise<readonly UserId[]> {
+    const others = userIds.filter((userId) => userId !== viewer);
+    if (others.length === 0) return [];
+    const [rows, relations] = await Promise.all([
+      this.#store.findAccounts(others, { allowsStandby: true }),
+      this.#getRelations(viewer, others),
+    ]);
+    const known = new Map(relations.map((relation) => [relation.userId, relation]));
+    return rows
+      .filter((row) => !canSeeLastSeen(row, known.get(row.userId)))
+      .map((row) => row.userId);
+  }
+
   async filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     if (userIds.length > HIDING_MAX)
       throw fieldError('ids', `at most ${HIDING_MAX} ids are allowed per request`);

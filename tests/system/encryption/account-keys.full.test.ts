@@ -147,13 +147,32 @@ describe('account keys', () => {
       (await identity.findKeys(ann, [ann.userId]))[0];
     const { userId } = ann;
     const before = { userId, accountKey: KEY, ready: true, sinceTimeMs: since, packages: 2 };
-    assert.deepEqual(await found(), before);
+    // These devices have written no signed `device/` entry.
+    assert.deepEqual(await found(), { ...before, locked: true });
     await identity.putKeys(phone, { ...other, replace: true });
     const { accountKey } = other;
     const after = { userId, accountKey, ready: false, sinceTimeMs: since + 5000, packages: 0 };
-    assert.deepEqual(await found(), after);
+    assert.deepEqual(await found(), { ...after, locked: true });
     assert.deepEqual(await claimed(ann), ['new last']);
     await assertRejected(identity.putKeys(ann, buildPutRequest([])), 'VERSION_CONFLICT');
+  });
+
+  it('reports an unlinked device only to users who may see when its owner was last seen', async () => {
+    const { identity } = node;
+    await identity.putKeys(ann, buildPutRequest(['a']));
+    await node.clock.advance(5000);
+    await anotherDevice('ann');
+    const isLockedFor = async (viewer: Caller): Promise<boolean> =>
+      (await identity.findKeys(viewer, [ann.userId]))[0]?.locked === true;
+    for (const lastSeen of ['none', 'contacts', 'all']) {
+      await identity.updateMe(ann, { privacy: { lastSeen } });
+      assert.deepEqual(
+        [await isLockedFor(ann), await isLockedFor(bob)],
+        [true, lastSeen === 'all'],
+      );
+    }
+    await identity.setContact(ann, bob.userId, 'blocked');
+    assert.equal(await isLockedFor(bob), false);
   });
 
   it('an account stays ready with a device that can be linked, unless its keys are stranded', async () => {

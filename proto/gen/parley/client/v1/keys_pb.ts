@@ -171,7 +171,8 @@ export type AccountKeys = Message<"parley.client.v1.AccountKeys"> & {
   stranded: boolean;
 
   /**
-   * True if the signed-in device that the user used most recently does not have the keys. Always false for bots.
+   * True if the signed-in device that the user used most recently does not have the keys. Always false for bots,
+   * and for users who hide their last-seen time from you.
    *
    * @generated from field: bool locked = 7;
    */
