@@ -90,6 +90,8 @@ export const FEATURE_LEVEL = {
   mergedHolds: 11,
   /** An SSO lock suspends sign-up links instead of revoking them. An older node would accept a suspended link. */
   suspendedLinks: 12,
+  /** A sign-up link can depend on a group invitation. An older node would accept it after that invitation has ended. */
+  groupSignupCodes: 12,
   /** Webhook URLs are encrypted at rest. An older worker cannot read them. */
   encryptedWebhookUrls: 12,
   /** An import's upload is encrypted in a bucket. An older worker cannot read it. */

@@ -205,6 +205,7 @@ export async function startAccounts(
       passwordsOff: config.passwords === 'off',
       ssoLink: provider === undefined ? '' : config.oidcLink,
       supportsClaimQueue: () => options.areNodesUpgraded(FEATURE_LEVEL.claimQueue),
+      supportsGroupCodes: () => options.areNodesUpgraded(FEATURE_LEVEL.groupSignupCodes),
     });
     return {
       ...{ target, identity, administration },

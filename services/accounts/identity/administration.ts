@@ -51,7 +51,7 @@ import { checkName, checkPassword, checkFreeText, foldName } from './text-rules.
 
 interface AdministrationOptions
   extends Pick<ClaimsOptions, 'passwordsOff' | 'ssoLink'>,
-    Pick<InvitationsOptions, 'supportsClaimQueue'> {
+    Pick<InvitationsOptions, 'supportsClaimQueue' | 'supportsGroupCodes'> {
   readonly stores: PgStores;
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
@@ -271,6 +271,7 @@ export class Administration {
     terms?: InviteTerms,
   ): Promise<{ readonly code: string; readonly url: string; readonly invite: InviteRecord }> {
     const { publicUrl } = this.#options;
+    await this.invitations.requireGroupCodeSupport(terms);
     const code = await createSignupCode(this.#options, uses, terms);
     const url = publicUrl === '' ? '' : buildSignupLink(code, publicUrl);
     return { code, url, invite: await this.#requireInvite(toInviteId(code)) };

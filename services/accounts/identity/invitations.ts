@@ -26,6 +26,7 @@ export interface InvitationsOptions {
   readonly publicUrl: string;
   /** Undefined if no server is running. */
   readonly supportsClaimQueue?: () => Promise<boolean>;
+  readonly supportsGroupCodes?: () => Promise<boolean>;
 }
 
 export interface MailWording {
@@ -60,6 +61,7 @@ const QUEUE_FULL = `${QUEUED_INVITES_MAX} invitations are waiting to be sent: tr
 export class Invitations {
   readonly #options: InvitationsOptions;
   #isUpgraded = false;
+  #hasGroupCodes = false;
   #prefersImported = true;
 
   constructor(options: InvitationsOptions) {
@@ -72,6 +74,7 @@ export class Invitations {
     readonly remaining: readonly string[];
   }> {
     const { clock } = this.#options;
+    await this.requireGroupCodeSupport(request);
     this.requireMailer();
     checkTerms(request);
     if (request.queue === true) await this.requireUpgrade();
@@ -135,11 +138,14 @@ export class Invitations {
   /** Rejects until every node supports the queue. */
   async requireUpgrade(): Promise<void> {
     this.#isUpgraded ||= (await this.#options.supportsClaimQueue?.()) === true;
-    if (this.#isUpgraded) return;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'every node must be running this version: start the server or finish the upgrade, and check "parley node list"',
-    );
+    if (!this.#isUpgraded) throw upgradeRequiredError();
+  }
+
+  /** Rejects a link into a group until every node checks the group's invitation at sign-up. */
+  async requireGroupCodeSupport({ groupCode }: InviteTerms = {}): Promise<void> {
+    if (!groupCode) return;
+    this.#hasGroupCodes ||= (await this.#options.supportsGroupCodes?.()) === true;
+    if (!this.#hasGroupCodes) throw upgradeRequiredError();
   }
 
   /** Describes the account that this person should use instead of a new account. */
@@ -193,6 +199,13 @@ export async function createSignupCode(
   const codeHash = hashInviteCode(code);
   await stores.inviteQueue.insert({ ...terms, codeHash, uses, timeMs: clock.nowMs() });
   return code;
+}
+
+function upgradeRequiredError(): ParleyError {
+  return new ParleyError(
+    'FEATURE_DISABLED',
+    'every node must be running this version: start the server or finish the upgrade, and check "parley node list"',
+  );
 }
 
 function checkTerms({ ttlMs = 0 }: InviteTerms): void {
