@@ -11,6 +11,7 @@ import {
   toAccount,
   type DeviceKey,
   type DeviceIdentity,
+  parseDeviceId,
   readDeviceKey,
   type Handover,
   verifySignedEntry,
@@ -485,17 +486,25 @@ export class AccountKeys {
     const capable = this.#entryName('capable');
     const names = [keys, device, capable, RECOVERY, RECOVERY_KEY, PACKAGES, ROTATE];
     const handover = formatHandoverName(this.#getDevice());
-    if (this.renewal.isEnabled || this.renewal.record !== undefined) names.push(handover, RENEWAL);
+    const usesRenewals = this.renewal.isEnabled || this.renewal.record !== undefined;
+    if (usesRenewals) names.push(handover, RENEWAL);
     let found: ReadonlyMap<string, VaultEntry> = await this.#vault.read(...names);
     // Tells the server that this device can be linked, so that it is no reason to start chats in plaintext.
     if (!client.isOptional() && !found.has(capable))
       await this.#vault.put(capable, Uint8Array.of(1), 0).catch(ignorePermanent);
     this.#isRotationDue = found.has(ROTATE);
     await this.#adopt(found.get(keys));
-    const secrets = this.#record?.secrets;
     const packages = found.get(PACKAGES);
+    const vaultNumber = packages === undefined ? 0 : readKeyNumber(packages.sealed);
+    const mayHaveNewId =
+      usesRenewals &&
+      this.#record?.secrets?.publicKey === own.accountKey &&
+      (vaultNumber > this.keyNumber || !found.has(handover));
+    const former = mayHaveNewId ? await this.#handover.readFormerEntries() : [];
+    for (const entry of former) await this.#adopt(entry);
+    const secrets = this.#record?.secrets;
     // Another device rotated the keys and did not share them with this device.
-    const isLeftOut = packages !== undefined && readKeyNumber(packages.sealed) > this.keyNumber;
+    const isLeftOut = vaultNumber > this.keyNumber;
     this.#isLocked = secrets?.publicKey !== own.accountKey || isLeftOut;
     this.renewal.observe(found);
     // A device that was left out publishes its key too, so that it receives the next vault key.
@@ -503,7 +512,7 @@ export class AccountKeys {
       const account = toAccount(client.me(), secrets);
       const publishing = this.#handover.publish(account, this.keyNumber, found.get(handover));
       await publishing.catch(ignorePermanent);
-      await this.#handover.recordExposure(found.get(keys));
+      for (const entry of [found.get(keys), ...former]) await this.#handover.recordExposure(entry);
     }
     // The recovery key of a restored vault must keep its old vault keys until the entries have been replaced.
     if (this.#isLocked || this.renewal.isRestored) await this.#recovery.observe(found);
@@ -550,9 +559,10 @@ export class AccountKeys {
     const { deviceKey, secrets, code } = this.#getRecord();
     const open = (device: DeviceIdentity): Promise<Handover | undefined> =>
       decryptHandover(device, deviceKey, entry.sealed, this.#suite);
-    let more = await open(this.#getDevice());
+    const recipient = { ...this.#getDevice(), deviceId: parseDeviceId(entry) };
+    let more = await open(recipient);
     for (const key of this.renewal.record?.handoverKeys ?? [])
-      more ??= await decryptHandover(this.#getDevice(), key, entry.sealed, this.#suite);
+      more ??= await decryptHandover(recipient, key, entry.sealed, this.#suite);
     if (more !== undefined && more.privateKey === secrets?.privateKey) {
       const received = (await this.#receive(more)).vaultKeys;
       // Keys may have been created or deleted while the entry was being decrypted.
@@ -624,12 +634,8 @@ export class AccountKeys {
       // Keys that arrive later may exclude a device in this list.
       const secrets = this.#getSecrets();
       const account = toAccount(own.userId, secrets);
-      for (const entry of await this.#listRecipients()) {
-        const device = { ...own, deviceId: parseDeviceId(entry) };
-        if (device.deviceId === own.deviceId) continue;
-        const key = await this.#handover.findRecipientKey(account, device, entry.sealed);
-        await this.#sendKeys(device, key, secrets);
-      }
+      const keys = await this.#handover.findRecipientKeys(account, await this.#listRecipients());
+      for (const [deviceId, key] of keys) await this.#sendKeys({ ...own, deviceId }, key, secrets);
       const name = this.#entryName('keys');
       await this.#adopt((await this.#vault.read(name)).get(name));
       if (this.#vaultKeys.length > secrets.vaultKeys.length)
@@ -802,10 +808,6 @@ function ignoreConflict(error: unknown): void {
 /** A full vault must not keep a device from using its keys. */
 function ignorePermanent(error: unknown): undefined {
   if (!isPermanentError(error)) throw error;
-}
-
-function parseDeviceId({ name }: VaultEntry): string {
-  return name.slice('device/'.length);
 }
 
 export function lockedError(): ClientError {

@@ -120,6 +120,11 @@ export async function buildSignedEntry(
   return concatBytes([key, signed]);
 }
 
+/** Returns the device ID in the name of a `device/…` or `keys/…` entry. */
+export function parseDeviceId({ name }: { readonly name: string }): string {
+  return name.slice(name.indexOf('/') + 1);
+}
+
 export function readDeviceKey(entry: Bytes): Bytes {
   return entry.slice(0, KEY_BYTES);
 }

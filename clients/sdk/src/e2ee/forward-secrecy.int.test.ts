@@ -271,6 +271,76 @@ describe('forward secrecy', function () {
   );
 
   it(
+    'lets a device read that missed a renewal and signs in again with a new ID',
+    withFamily(async (family) => {
+      await exchangeSecrets(family, [family.ana, family.bo]);
+      family.phone = family.phone.signInAgain('a2-again');
+      await family.connect(family.phone);
+      assert.equal(family.phone.e2ee.state.get().phase, 'ready');
+      await family.ana.write(DM, 'fresh');
+      await assertReadable([family.phone], ['kept', 'fresh']);
+    }),
+  );
+
+  it(
+    'sends no new keys to the former ID of a device',
+    withFamily(async (family) => {
+      family.phone = family.phone.signInAgain('a2-again');
+      family.server.hasForwardSecrecy = true;
+      await family.passDays(1);
+      await exchangeSecrets(family);
+      await assertAttack(family, ['kept']);
+    }, false),
+  );
+
+  it(
+    'rotates for a device that was offline when the setting was turned on, although another device renews first',
+    withFamily(async (family) => {
+      const { ana, phone, bo, server } = family;
+      server.hasForwardSecrecy = true;
+      await exchangeSecrets(family, [ana, bo]);
+      const { id } = server.createGroup(1, [ANA, BO]);
+      family.setTimer(1, id);
+      for (let day = 0; day < 2 * WINDOW_DAYS; day++) {
+        if (day === WINDOW_DAYS - 1) await bo.write(id, 'secret');
+        await bo.write(DM, 'daily');
+        await family.passDays(1);
+      }
+      assert.deepEqual(await attack(phone, id), []);
+      assert.ok((await attack(phone)).includes('question'), 'the exception in the manual');
+    }, false),
+  );
+
+  it(
+    'keeps expiring messages apart from lasting ones after the first of those was deleted',
+    withFamily(async (family) => {
+      await family.ana.write(DM, 'also kept');
+      family.server.erase(family.getLog(), 2);
+      family.setTimer(1);
+      await family.bo.write(DM, 'secret');
+      await family.passDays(1 + WINDOW_DAYS);
+      await assertAttack(family, ['kept', 'also kept']);
+    }),
+  );
+
+  it(
+    'keeps silent messages, and reactions to longer-lived messages, apart from other lifetimes',
+    withFamily(async (family) => {
+      const { ana, bo } = family;
+      family.setTimer(1);
+      const silent = { text: { body: 'call' }, silent: true, expireAfterMs: DAY_MS };
+      await ana.send(DM, { message: silent });
+      family.setTimer(90);
+      const target = { sequence: await ana.write(DM, 'long') };
+      family.setTimer(1);
+      await ana.write(DM, 'short');
+      await bo.send(DM, { reaction: { target, emoji: '👍' } });
+      await family.passDays(1 + WINDOW_DAYS);
+      await assertAttack(family, ['kept', 'long']);
+    }),
+  );
+
+  it(
     'keeps the secrets of messages that a device has read, although the server claims they expired',
     withFamily(async (family) => {
       family.setTimer(90);

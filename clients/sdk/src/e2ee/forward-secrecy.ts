@@ -118,12 +118,13 @@ export class ForwardSecrecy {
     const { renewal } = account;
     if ((this.#progress.exposedKey ?? 0) < renewal.oldestKeyNumber) return;
     const claim = await renewal.readClaim();
+    // Only a rotation replaces the key packages and group states that the device's own key has exposed. Other devices
+    // do not know of the exposure, and could take every weekly turn.
+    const isExposed = (renewal.record?.exposedKey ?? 0) >= account.rotatedKeyNumber;
     // The device that made the claim may have closed before it created the key.
-    const waitMs = claim.keyNumber > account.keyNumber ? GRACE_MS : RENEWAL_MS;
+    const waitMs = isExposed || claim.keyNumber > account.keyNumber ? GRACE_MS : RENEWAL_MS;
     if (!this.#hasPassed(waitMs, claim.timeMs) || !(await renewal.canRenew())) return;
     if (await this.#waitsForLink()) return;
-    // Only a rotation replaces the key packages and group states that the device's own key has exposed.
-    const isExposed = (renewal.record?.exposedKey ?? 0) >= account.rotatedKeyNumber;
     const keyNumber = account.keyNumber + (isExposed ? 2 : 1);
     await renewal.writeClaim({ keyNumber, timeMs: client.host.nowMs(), version: claim.version });
     // Each check retries the rotation's commits.

@@ -9,6 +9,7 @@ import {
   decryptHandover,
   type DeviceIdentity,
   type DeviceKey,
+  parseDeviceId,
   readDeviceKey,
   verifySignedEntry,
 } from './device-keys.ts';
@@ -72,24 +73,70 @@ export class HandoverKeys {
     await vault.put(formatHandoverName(device), signed, entry?.version ?? 0);
   }
 
+  /**
+   * Returns the `keys/…` entries of this device's former IDs. A device that signs in again after its session has ended
+   * can get a new ID, and keys that were sent in the meantime wait under the former ID.
+   */
+  async readFormerEntries(): Promise<VaultEntry[]> {
+    const { vault } = this.#options;
+    const found: VaultEntry[] = [];
+    for (const entry of await vault.list('device/')) {
+      const deviceId = parseDeviceId(entry);
+      const isFormer = this.#isOwn(entry) && deviceId !== this.#options.getDevice().deviceId;
+      if (isFormer) found.push(...(await vault.read(`keys/${deviceId}`)).values());
+    }
+    return found;
+  }
+
   /** Checks whether the device's own key opens this `keys/…` entry. After linking, that takes the code, which is deleted. */
   async recordExposure(entry: VaultEntry | undefined): Promise<void> {
-    const [device, key] = [this.#options.getDevice(), this.#options.getDeviceKey()];
-    const opened = entry && (await decryptHandover(device, key, entry.sealed, this.#options.suite));
+    if (entry === undefined) return;
+    const device = { ...this.#options.getDevice(), deviceId: parseDeviceId(entry) };
+    const key = this.#options.getDeviceKey();
+    const opened = await decryptHandover(device, key, entry.sealed, this.#options.suite);
     const record = this.#options.getRecord();
     const keyNumber = opened?.vaultKeys[0]?.number ?? 0;
     if (record !== undefined && keyNumber > (record.exposedKey ?? 0))
       await this.#options.save({ ...record, exposedKey: keyNumber });
   }
 
-  /** Returns the handover key of a device whose signed entry is `entry`, or else its own key. */
-  async findRecipientKey(account: Account, device: DeviceIdentity, entry: Bytes): Promise<Bytes> {
+  /**
+   * Maps the IDs of the other devices in these signed entries to their handover keys, or else to their own keys. Omits
+   * a former ID if it would expose the own key of a device that has a handover key.
+   */
+  async findRecipientKeys(
+    account: Account,
+    entries: readonly VaultEntry[],
+  ): Promise<Map<string, Bytes>> {
+    const { deviceId } = this.#options.getDevice();
+    const others = entries.filter((each) => parseDeviceId(each) !== deviceId && !this.#isOwn(each));
+    const keys = new Map<string, Bytes>();
+    const protectedKeys = new Set<string>();
+    for (const entry of others) {
+      const key = await this.#findHandoverKey(account, entry);
+      if (key === undefined) continue;
+      keys.set(parseDeviceId(entry), key);
+      protectedKeys.add(toBase64(readDeviceKey(entry.sealed)));
+    }
+    for (const entry of others) {
+      const key = readDeviceKey(entry.sealed);
+      if (!protectedKeys.has(toBase64(key))) keys.set(parseDeviceId(entry), key);
+    }
+    return keys;
+  }
+
+  async #findHandoverKey(account: Account, entry: VaultEntry): Promise<Bytes | undefined> {
     const { vault, suite } = this.#options;
+    const device = { userId: account.userId, deviceId: parseDeviceId(entry) };
     const name = formatHandoverName(device);
     const offered = (await vault.read(name)).get(name)?.sealed;
-    const identity = bindTo(device, readDeviceKey(entry));
+    const identity = bindTo(device, readDeviceKey(entry.sealed));
     const isValid = offered && (await verifySignedEntry(identity, offered, account, suite));
-    return readDeviceKey(offered && isValid ? offered : entry);
+    return offered && isValid ? readDeviceKey(offered) : undefined;
+  }
+
+  #isOwn({ sealed }: VaultEntry): boolean {
+    return toBase64(readDeviceKey(sealed)) === this.#options.getDeviceKey().publicKey;
   }
 }
 

@@ -29,6 +29,8 @@ export interface SecretUse {
 /** Most searches end within the first few rows. */
 const FIRST_PAGE_SIZE = 8;
 const PAGE_SIZE = 200;
+/** No lifetime fits a secret whose first row is erased while a lasting row remains, because the erased row may have expired. */
+const MIXED = -Infinity;
 
 export class SecretLifetimes {
   readonly #client: E2eeClient;
@@ -40,16 +42,20 @@ export class SecretLifetimes {
     this.#id = id;
   }
 
-  /** Whether the body expires within a day of the first row under this commit's secret, if there is such a row. */
+  /** Whether the body expires within a day of the first remaining row under this commit's secret, if it has had rows. */
   async fits(commit: Sequence, { message, edit, reaction, pin }: Body): Promise<boolean> {
     const secretMs = await this.#readLifetime(commit);
     if (secretMs === undefined) return true;
     const marked = (reaction ?? pin)?.target;
     if (marked !== undefined)
-      return secretMs === FOREVER || getLifetime(await this.#fetch(marked.sequence)) < FOREVER;
+      return (
+        secretMs === FOREVER || getLifetime(await this.#fetch(marked.sequence)) <= secretMs + DAY_MS
+      );
     const timerMs = this.#client.conversation(this.#id)?.messageTimerMs ?? 0;
     const isTimed = timerMs > 0 && message !== undefined && message.silent !== true;
-    const messageMs = isTimed ? timerMs : FOREVER;
+    // Without a timer, a commit for each expiring message would fill the ring with lasting secrets.
+    const ownMs = (timerMs > 0 && message?.expireAfterMs) || FOREVER;
+    const messageMs = Math.min(ownMs, isTimed ? timerMs : FOREVER);
     const bodyMs = edit ? getLifetime(await this.#fetch(edit.target.sequence)) : messageMs;
     return Math.abs(bodyMs - secretMs) <= DAY_MS;
   }
@@ -88,12 +94,17 @@ export class SecretLifetimes {
 
   async #readLifetime(commit: Sequence): Promise<number | undefined> {
     if (this.#current?.commit === commit) return this.#current.lifetimeMs;
+    let lifetimeMs: number | undefined;
     for await (const row of this.#iterate('after', commit)) {
-      if (row.deleted !== true && row.content?.sealed?.kind !== 'app') continue;
-      this.#current = { commit, lifetimeMs: getLifetime(row) };
-      return this.#current.lifetimeMs;
+      if (row.deleted === true) lifetimeMs = 0;
+      else if (row.content?.sealed?.kind === 'app') {
+        const rowMs = getLifetime(row);
+        lifetimeMs = lifetimeMs === 0 && rowMs === FOREVER ? MIXED : rowMs;
+        break;
+      }
     }
-    return undefined;
+    if (lifetimeMs !== undefined) this.#current = { commit, lifetimeMs };
+    return lifetimeMs;
   }
 
   /** Returns undefined if the row is not in this account's timeline. */
