@@ -647,13 +647,16 @@ export class AccountKeys {
   async #listRecipients(): Promise<VaultEntry[]> {
     const { userId, deviceId } = this.#getDevice();
     const account = toAccount(userId, this.#getSecrets());
-    const { isChanging, isAlone } = this.#getRecord();
+    const { isChanging, isAlone, deviceKey } = this.#getRecord();
     const recipients: VaultEntry[] = [];
     for (const entry of await this.#vault.list('device/')) {
       const device = { userId, deviceId: parseDeviceId(entry) };
       if (device.deviceId !== deviceId && isChanging && isAlone)
         await this.revoke([device.deviceId]);
       if (this.revoked.includes(device.deviceId)) continue;
+      // A removed device has the account key, so it can sign its own key under this device's ID.
+      const isOwnKey = toBase64(readDeviceKey(entry.sealed)) === deviceKey.publicKey;
+      if (device.deviceId === deviceId && !isOwnKey) continue;
       if (await verifySignedEntry(device, entry.sealed, account, this.#suite))
         recipients.push(entry);
     }
