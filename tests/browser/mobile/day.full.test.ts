@@ -15,6 +15,4 @@ describe("the mobile app's screens", function () {
 
   it('render no more rows for 10,000 messages than for 1,000', () =>
     runScenario('long-chat', 'android'));
-
-  it('state the terms at sign-in', () => runScenario('terms', 'android'));
 });

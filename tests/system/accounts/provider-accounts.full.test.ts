@@ -37,7 +37,10 @@ describe('accounts from an identity provider', () => {
       clock: fresh.node.clock,
       onRoleChanged: (_user, role) => void given.push(role),
       approvals: { add: () => assert.fail() },
-      policy: { admitVerifiedEmail: () => undefined },
+      policy: {
+        admitVerifiedEmail: () => undefined,
+        checkGroupInvite: () => Promise.resolve('valid'),
+      },
       onCreated: () => undefined,
       revokeSessions: () => Promise.resolve(0),
       removeKeyHolders: () => Promise.resolve(),

@@ -9,7 +9,7 @@ export const ROTATE = 'rotate';
 /** Contains the account key for as long as another device may replace it. */
 export const UNUSED = 'unused';
 /** Keeps two devices from replacing each other's unused keys at every start. */
-export const UNUSED_KEPT_MS: number = DAY_MS;
+export const UNUSED_KEPT_MS = 86_400_000;
 /** See `vault-key-renewal.ts`. */
 export const RENEWAL = 'renewal';
 export const RENEW_MS: number = 90 * DAY_MS;

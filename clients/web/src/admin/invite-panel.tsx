@@ -11,7 +11,7 @@ import { InviteByLink } from './invite-by-link.tsx';
 
 export { loadAdminStrings } from './admin-strings.ts';
 
-interface InvitePanelProps {
+export interface InvitePanelProps {
   readonly canMail: boolean;
   /** The group that the invited people join. */
   readonly group?: Conversation | undefined;
