@@ -3,6 +3,7 @@ import { resolveNotifyLevel } from '../../../../core/portable/messages/notificat
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
+import { ClientError, isPermanentError } from '../protocol/errors.ts';
 import { Cell, type Store } from '../store.ts';
 import { type FollowedThread, followedThreads } from './followed-threads.ts';
 import { type ActivityEntry, type Notifications, openNotifications } from './notifications.ts';
@@ -26,6 +27,7 @@ type RepliesList = readonly UnreadReplies[];
 
 /** Bounds the search for old unread threads to the 150 most recently active threads. */
 const EXTRA_PAGES_MAX = 4;
+const RETRY_MS = 15_000;
 
 const stores = new WeakMap<Client, Store<RepliesList>>();
 
@@ -56,6 +58,7 @@ function createStore(client: Client): Store<RepliesList> {
   const followed = followedThreads(client);
   let stops: (() => void)[] = [];
   let extraPages = 0;
+  let cancelRetry: (() => void) | undefined;
   const cell = new Cell<RepliesList>(
     [],
     (a, b) => JSON.stringify(a) === JSON.stringify(b),
@@ -72,11 +75,13 @@ function createStore(client: Client): Store<RepliesList> {
       followed.subscribe(() => {
         refresh();
         loadOlderUnread();
+        scheduleRetry();
       }),
       notifications.activity.subscribe(refresh),
       notifications.settings.subscribe(refresh),
       client.on('changed', refresh),
       () => notifications.close(),
+      () => cancelRetry?.(),
     ];
   }
   function loadOlderUnread(): void {
@@ -85,6 +90,14 @@ function createStore(client: Client): Store<RepliesList> {
     if (!hasMore || failed || loaded >= unreadThreads || extraPages >= EXTRA_PAGES_MAX) return;
     extraPages += 1;
     followed.more();
+  }
+  /** A conversation list shows no error for these counts, so the user would not know to retry. */
+  function scheduleRetry(): void {
+    cancelRetry?.();
+    const { failed } = followed.get();
+    if (failed === undefined || isPermanentError(new ClientError(failed, failed))) return;
+    const { host } = getEngine(client);
+    cancelRetry = host.after(RETRY_MS * (1 + host.random()), () => followed.more());
   }
   return cell;
 }
