@@ -109,6 +109,8 @@ export type Messages = {
     deleted: string;
     forwarded: string;
     forwardedFrom: string;
+    unansweredVoiceCall: string;
+    unansweredVideoCall: string;
     noLongerAvailable: string;
   };
   appSignIn: {

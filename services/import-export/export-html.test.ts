@@ -3,7 +3,11 @@ import { describe, it } from 'mocha';
 import type { AccountExport } from './account-export.ts';
 import { renderExportPage } from './export-html.ts';
 
-async function renderParagraph(text: string, entities: readonly object[]): Promise<string> {
+async function renderParagraph(
+  text: string,
+  entities: readonly object[],
+  fields: object = {},
+): Promise<string> {
   const user = { userId: 'usr_a', username: 'ana', displayName: 'Ana', createTimeMs: 1 };
   const account = {
     user,
@@ -13,7 +17,7 @@ async function renderParagraph(text: string, entities: readonly object[]): Promi
     log: [],
   } as unknown as AccountExport;
   const lines = (async function* () {
-    yield JSON.stringify({ type: 'message', id: '1', text, entities });
+    yield JSON.stringify({ type: 'message', id: '1', text, entities, ...fields });
   })();
   let html = '';
   for await (const part of renderExportPage({
@@ -40,6 +44,13 @@ describe('the export viewer page', () => {
       await renderParagraph(`the handbook < ${url}.`, entities),
       `the handbook (${anchor}) &lt; ${anchor}.`,
     );
+  });
+
+  it('shows a call as missed only to the callee', async () => {
+    const custom = { schema: 'parley.call/1', data: btoa('missed video 0') };
+    const render = (sender: string) => renderParagraph('Missed video call', [], { sender, custom });
+    assert.match(await render('usr_a'), /<span lang="en">Unanswered video call</);
+    assert.equal(await render('usr_b'), 'Missed video call');
   });
 
   it('shows other schemes as text only', async () => {

@@ -3,6 +3,7 @@
  * accompanying JSON files, in the reader's language.
  */
 import { createHash } from 'node:crypto';
+import { type CallSource, parseCallMessage } from '../../core/portable/messages/call-record.ts';
 import { divideFormattedClusters } from '../../core/portable/text/long-clusters.ts';
 import type { AccountExport } from './account-export.ts';
 import { getDirection, LANGUAGES } from '../../core/portable/i18n/languages.ts';
@@ -31,7 +32,7 @@ interface ExportedEntity {
 }
 
 /** One line of the export, describing a conversation or a message. */
-interface ExportLine {
+interface ExportLine extends CallSource {
   readonly type: string;
   readonly id: string;
   readonly kind?: string;
@@ -196,6 +197,12 @@ function renderMessage(
 ): string {
   const { id, sender = '', senderName, timeMs = 0, text = '', replyTo, files = [] } = entry;
   const own = sender === account.user.userId ? ' class="own"' : '';
+  const call = own === '' ? undefined : parseCallMessage(entry);
+  // The stored text of a missed call is written for the callee.
+  const body =
+    call?.event === 'missed'
+      ? localize(call.video ? 'unansweredVideoCall' : 'unansweredVoiceCall')
+      : renderText(text, entry.entities ?? []);
   const answers =
     replyTo === undefined
       ? ''
@@ -208,7 +215,7 @@ function renderMessage(
     `<article id="c${place}-${escapeHtml(id)}"${own}>`,
     `<b>${escapeHtml(senderName ?? getName(sender))}</b> ${renderTime(timeMs)}${answers}`,
     renderNotice(entry, getName),
-    text === '' ? '' : `<p>${renderText(text, entry.entities ?? [])}</p>`,
+    body === '' ? '' : `<p>${body}</p>`,
     ...files.map((file) => renderFile(file, hasFile(file.path))),
     reactions.length === 0 ? '' : `<small>${reactions.join(' · ')}</small>`,
     '</article>\n',

@@ -65,5 +65,6 @@ export * from './internal/timeline/use-awaits-connection.ts';
 export * from './internal/timeline/use-forward.ts';
 export * from './internal/timeline/use-message-timer.ts';
 export * from './internal/timeline/use-poll.ts';
+export * from './internal/timeline/use-shown-hit.ts';
 export { watchTopic } from './workspace/account-summary.ts';
 export * from './workspace/unread-replies.ts';

@@ -1,5 +1,6 @@
 /** A message in search results. */
 import type { FoundMessage } from '@parley/sdk';
+import { useShownHit } from '@parley/sdk/internal';
 import { divideClusters } from '@parley/sdk/markup';
 import { isolate } from '@parley/sdk/portable/i18n/catalog';
 import { getDirectionMark } from '@parley/sdk/portable/text/text-direction';
@@ -22,7 +23,8 @@ interface FoundRowProps {
 
 export function FoundRow({ hit, isScoped = false, onPress }: FoundRowProps) {
   const colors = useColors();
-  const { conversationId, sequence, snippet, highlights, senderUserId } = hit;
+  const { conversationId, sequence, senderUserId } = hit;
+  const { snippet, highlights } = useShownHit(hit, strings.call.unanswered);
   const info = useInfo(useClient().conversation(conversationId));
   const title = useTitle(info);
   const name = useName(senderUserId);

@@ -230,3 +230,17 @@ step('declines a call, and does not call its user’s own call missed', async ()
   await see('Unanswered voice call');
   await back();
 });
+
+step('does not call its user’s own call missed in search results', async () => {
+  await day.resume();
+  const peer = await day.server.signUp('Lena Vogel');
+  const [own, other] = await Promise.all([day.server.connect(day.user), day.server.connect(peer)]);
+  const custom = { schema: 'parley.call/1', data: btoa('missed video 0') };
+  await post(own.direct(peer.userId), 'Missed video call', { custom });
+  await post(other.direct(day.user.userId), 'Sorry');
+  await see('Sorry');
+  await type('Search', 'video');
+  await see(/Unanswered video call/);
+  await gone(/Missed video call/);
+  await tap('Clear search');
+});

@@ -3,6 +3,7 @@
  * of the encrypted messages that only this device can read. Clicking a result jumps to the message.
  */
 import type { FoundMessage } from '@parley/sdk';
+import { useShownHit } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
@@ -157,7 +158,8 @@ function ResultRow({ hit, isCurrent, onOpen }: ResultProps): ReactNode {
   );
 }
 
-function HighlightedSnippet({ hit: { snippet, highlights } }: { hit: FoundMessage }): ReactNode {
+function HighlightedSnippet({ hit }: { hit: FoundMessage }): ReactNode {
+  const { snippet, highlights } = useShownHit(hit, strings.call.unanswered);
   const parts: ReactNode[] = [];
   let end = 0;
   for (const { offset = 0, length } of highlights) {
