@@ -15,6 +15,8 @@ const GATE_SCOPE = ['cc', 'chromium', 'curl', 'namespaces', 'openssl', 'python']
 export const MLS_VECTORS: string =
   process.env['MLS_VECTORS'] ?? join(ROOT, '../shared/mls-vectors');
 
+export const HERMES_OPENSSL: string = join(ROOT, '.parley/openssl');
+
 export interface Requirement {
   readonly isMet: () => boolean;
   /** How to fix an unmet requirement. */
@@ -68,8 +70,9 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   helm: createProgramRequirement('helm version', 'install kubernetes-helm from conda-forge'),
   hermes: {
     isMet: () =>
-      process.platform === 'darwin' || (process.platform === 'linux' && process.arch === 'x64'),
-    fix: 'use x86-64 Linux or macOS, for which Hermes has binaries',
+      process.arch === 'x64' &&
+      ['/usr/bin/clang++-19', '/usr/lib/llvm-19/lib/libunwind.a', HERMES_OPENSSL].every(existsSync),
+    fix: 'use x86-64 Debian or Ubuntu, and run: source .ci/install-tools',
   },
   iptables: createProgramRequirement('iptables --version', 'apt-get install iptables'),
   'java-17': {

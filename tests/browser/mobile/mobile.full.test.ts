@@ -1,9 +1,8 @@
-// @requires chromium hermes
+// @requires chromium
 // @lock mobile-app
 // @covers clients/mobile clients/sdk/src/react-native
 /** R136: installs, checks and builds the mobile app, and then uses its web build. */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'mocha';
@@ -27,20 +26,6 @@ describe('the mobile app', () => {
     const [app, sdk] = [readDependencies('.'), readDependencies('../sdk')];
     for (const name of ['@noble/ciphers', '@noble/hashes', 'idb'])
       assert.equal(app[name], sdk[name], name);
-  });
-
-  it("runs the SDK's outbox, sync and file encryption in Hermes", async () => {
-    assert.deepEqual(JSON.parse(await runInApp('node testing/run-hermes.mjs')), {
-      version: '0.12.0',
-      whileOffline: ['Grüße 👋'],
-      received: ['Grüße 👋', 'offline'],
-      quote: 'Grüße 👋',
-      reaction: '👍',
-      states: ['READ', 'READ'],
-      list: ['Bo'],
-      decrypted: 'abc',
-      sha256: [...createHash('sha256').update('abc').digest()],
-    });
   });
 
   it('uses the package versions that Expo requests', () => {

@@ -15,7 +15,7 @@ import { createFileSystem } from './node-file-system.ts';
 
 export type PhoneOptions = Omit<native.NativeOptions, 'modules'>;
 
-const PASSWORD = 'correct horse 2026';
+export const PASSWORD = 'correct horse 2026';
 
 /** The functions of `expo-crypto` 58 that the SDK calls. Its sealed data is the nonce, the ciphertext and the tag. */
 export function createExpoCrypto(onChunk: (bytes: number) => void) {

@@ -41,7 +41,7 @@ function assertExpoFetch(): void {
     );
 }
 
-export function defineIfMissing(target: object, name: string, value: unknown): void {
+function defineIfMissing(target: object, name: string, value: unknown): void {
   if (!(name in target))
     Object.defineProperty(target, name, { value, writable: true, configurable: true });
 }
