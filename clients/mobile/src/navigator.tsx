@@ -12,7 +12,7 @@ import { useSession } from './account/session-context.ts';
 import { IncomingCall } from './calls/incoming-call.tsx';
 import { ChatScreen } from './chat/chat-screen.tsx';
 import { EmojiScreen } from './chat/emoji-screen.tsx';
-import { ForwardScreen } from './chat/forward-screen.tsx';
+import { ForwardScreen } from './people/forward-screen.tsx';
 import { ThreadScreen } from './chat/thread-screen.tsx';
 import { EncryptionScreen } from './encryption/encryption-screen.tsx';
 import { ReadersScreen } from './encryption/readers-screen.tsx';

@@ -8,7 +8,7 @@ import { ChatGate } from '../encryption/notices.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useTitle } from '../account/use-title.ts';
 import type { ScreenProps } from '../routes.ts';
-import { RepliesBar } from '../threads/replies-bar.tsx';
+import { RepliesBar } from './replies-bar.tsx';
 import { IconButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Header, Screen } from '../ui/screen.tsx';

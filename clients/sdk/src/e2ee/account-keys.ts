@@ -9,7 +9,6 @@ import type { Cell } from '../store.ts';
 import { badCodeError, createLinkCode, parseLinkCode } from './codes.ts';
 import {
   toAccount,
-  type DeviceKey,
   type DeviceIdentity,
   parseDeviceId,
   readDeviceKey,
@@ -24,11 +23,12 @@ import {
   buildPendingEntry,
   buildSignedEntry,
 } from './device-keys.ts';
+import type { DeviceRecord } from './device-record.ts';
 import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
-import { formatHandoverName, HandoverKeys, type RenewalRecord } from './handover-keys.ts';
+import { formatHandoverName, HandoverKeys } from './handover-keys.ts';
 import {
   RECORD,
   RECOVERY,
@@ -47,43 +47,12 @@ import {
   PACKAGES,
 } from './own-packages.ts';
 import { readRecoveryId } from './recovery-entry.ts';
-import { RecoveryKeys, type RecoveryRecord } from './recovery-keys.ts';
+import { RecoveryKeys } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
 import { VaultKeyRenewal } from './vault-key-renewal.ts';
-
-export interface DeviceRecord {
-  readonly deviceKey: DeviceKey;
-  readonly secrets?: Secrets;
-  /** The code that another device can use to link this device. Set when a code has been displayed but not yet used. */
-  readonly code?: string | undefined;
-  /** True while new vault keys are being distributed to the other devices. */
-  readonly isChanging?: boolean;
-  /**
-   * True if the current key rotation was triggered by removing all other devices, in which case the new keys are not
-   * sent to any other device.
-   */
-  readonly isAlone?: boolean;
-  /** The keys that this device last published to the server, and the time it published them. */
-  readonly told?: { readonly name: string; readonly timeMs: number };
-  /** Devices that have been removed. Keys are never sent to them, even if the server keeps or restores their entries. */
-  readonly revoked?: readonly string[];
-  /** The devices that this device sent the newest vault key to. They are tracked locally in case the server hides them. */
-  readonly recipients?: readonly string[];
-  /** True while another device may replace the keys, and false once they are in use. Undefined if not decided yet. */
-  readonly isUnused?: boolean;
-  readonly recovery?: RecoveryRecord;
-  readonly renewal?: RenewalRecord;
-  /** True if the keys that are being distributed exclude no device, so that the key packages remain valid. */
-  readonly isRenewing?: boolean | undefined;
-  /**
-   * The key packages that are published together with a new account key. They move to the vault only after the server has
-   * accepted that key, because they would otherwise overwrite the packages of a device that wins the race.
-   */
-  readonly firstPackages?: PackageBatch | undefined;
-}
 
 interface AccountKeysOptions {
   readonly client: E2eeClient;

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { ANA } from '../../test/client-fixture.ts';
 import { E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
-import type { DeviceRecord } from './account-keys.ts';
+import type { DeviceRecord } from './device-record.ts';
 import { buildSignedEntry, decryptHandover, type Secrets, toAccount } from './device-keys.ts';
 import { createSuite } from './suite.ts';
 

@@ -6,7 +6,7 @@ import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
 import type { AnyRequest } from '../../test/e2ee-server.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
-import type { DeviceRecord } from './account-keys.ts';
+import type { DeviceRecord } from './device-record.ts';
 import { encodeJson } from './device-keys.ts';
 import { deriveRecipient, encryptForRecipient } from './recovery-entry.ts';
 import { createSuite } from './suite.ts';

@@ -3,7 +3,7 @@
  * keeps the key packages and never retires the recovery key. `forward-secrecy.ts` decides when each step runs.
  */
 import { toBase64 } from '../media/bytes.ts';
-import type { DeviceRecord } from './account-keys.ts';
+import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, type Secrets, toAccount } from './device-keys.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 import type { RenewalRecord } from './handover-keys.ts';

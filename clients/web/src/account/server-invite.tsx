@@ -3,7 +3,7 @@ import { formatSignupLink } from '@parley/sdk/internal';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
-import { useEncryptionDefault } from '../encryption/encryption-default.ts';
+import { useEncryptionDefault } from './encryption-default.ts';
 import { HttpsNote, PlainHttpNote } from './https-note.tsx';
 import { useSignupPolicy } from './use-signup-policy.ts';
 

@@ -8,7 +8,7 @@ import {
   useEncryption,
   useHasEncryptedChats,
 } from '@parley/react/internal/encryption/use-encryption.ts';
-import { useEncryptionDefault } from './encryption-default.ts';
+import { useEncryptionDefault } from '../account/encryption-default.ts';
 import { useMissingKeys } from './use-missing-keys.ts';
 import { useLockoutWarning } from './lockout-warning.tsx';
 import { useEncryptionCode } from './use-encryption-code.ts';

@@ -26,7 +26,7 @@ import { NotifyLevelField } from '../notifications/level-field.tsx';
 import { ClearHistory, GroupActions, LeaveGroup } from './group-actions.tsx';
 import { GroupName } from './group-name.tsx';
 import { RetentionField } from './retention-field.tsx';
-import { UserActions } from './user-actions.tsx';
+import { UserActions } from '../people/user-actions.tsx';
 import { MessageTimerField } from './message-timer-field.tsx';
 import { canManage } from '@parley/sdk/internal';
 import { MemberList } from './member-list.tsx';

@@ -27,7 +27,7 @@ import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getDisplayName, getHandle } from '@parley/react/internal/text/names.ts';
 import { ProfileContext } from '@parley/react/internal/people/profile-button.tsx';
-import { UserActions } from '../info/user-actions.tsx';
+import { UserActions } from './user-actions.tsx';
 import { formatLocalTime } from './profile-times.ts';
 import { StatusSummary } from './status-summary.tsx';
 import { getFormatLocale } from '@parley/react/internal/text/format-locale.ts';

@@ -15,7 +15,7 @@ import { Chat } from '../chat/chat.tsx';
 import { LAST_CONVERSATION_KEY } from '../chat/landing.tsx';
 import { loadListModule } from '../chat/list-modules.ts';
 import { loadEncryption, watchEncryption } from '../encryption/load-encryption.ts';
-import { storeEncryptionDefault } from '../encryption/encryption-default.ts';
+import { storeEncryptionDefault } from '../account/encryption-default.ts';
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { showSidebarView } from '../navigation/sidebar-view.ts';

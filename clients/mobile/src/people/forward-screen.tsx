@@ -8,7 +8,7 @@ import { Avatar, getName } from '../account/avatar.tsx';
 import { useTitle } from '../account/use-title.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
-import { UserRow } from '../people/user-row.tsx';
+import { UserRow } from './user-row.tsx';
 import type { ScreenProps } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';
 import { describeError, useAction } from '../ui/errors.ts';
