@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/workspace/legal-links clients/web/src/people/profile-card clients/web/src/info/user-actions
+// @covers clients/web/src/workspace/legal-links clients/web/src/people/profile-card clients/web/src/people/user-actions
 /** A guest sees the operator's terms, and reports and blocks a member. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
