@@ -59,6 +59,8 @@ export class E2eeDevice {
   monotonicMs = 0;
   /** How far the device's clock is ahead of the server's. */
   clockErrorMs = 0;
+  /** Called before the server handles a request. Return a promise to delay the request. */
+  onRequest: ((method: string, request: AnyRequest) => Promise<void> | undefined) | undefined;
   /** Called after the server has handled a request. Throw to lose the response. */
   onHandled: ((method: string, request: AnyRequest) => void) | undefined;
   /** Replaces the vault's `recovery` entry for this device. */
@@ -217,6 +219,7 @@ export class E2eeDevice {
   async #call<T>(method: string, request: unknown): Promise<T> {
     const { server, user, deviceId, random } = this.parts;
     await this.#turn();
+    if (this.onRequest !== undefined) await this.onRequest(method, request as AnyRequest);
     if (this.isRemoved && !['Keys.GetVault', 'Keys.Get', 'Sync.ListConversations'].includes(method))
       throw new ClientError('SESSION_REVOKED', 'removed');
     if (this.#shownRecovery !== undefined && (request as AnyRequest).names?.join() === 'recovery')

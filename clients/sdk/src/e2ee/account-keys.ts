@@ -51,7 +51,14 @@ import { RecoveryKeys } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
-import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
+import {
+  getRotatedKeyNumber,
+  readKeyNumber,
+  decryptEntry,
+  encryptEntry,
+  Vault,
+  type VaultEntry,
+} from './vault.ts';
 import { VaultKeyRenewal } from './vault-key-renewal.ts';
 
 interface AccountKeysOptions {
@@ -140,6 +147,7 @@ export class AccountKeys {
       check: () => this.#check(),
       distribute: () => this.#distribute(),
       sendKeysToAll: () => this.#sendKeysToAll(),
+      sendKeysToMissed: (secrets) => this.#sendKeysToMissed(secrets),
     });
   }
 
@@ -171,7 +179,7 @@ export class AccountKeys {
 
   /** The number of the newest vault key that excluded a device. Scheduled keys need no new commits or key packages. */
   get rotatedKeyNumber(): number {
-    return Math.max(0, ...this.#vaultKeys.map(({ number, renews }) => renews ?? number));
+    return getRotatedKeyNumber(this.#vaultKeys);
   }
 
   get #vaultKeys(): Secrets['vaultKeys'] {
@@ -279,24 +287,41 @@ export class AccountKeys {
       this.#requireUnlocked();
       return this.#recovery.create(async () => {
         // The key has already replaced the former one, so a failed check must not hide its code.
-        await this.#check().catch(() =>
-          this.#setState({ hasRecovery: true, recoveryProblem: undefined }),
-        );
+        try {
+          await this.#check();
+          // A concurrent renewal sees the record that the first check published, or this check sees its vault key.
+          if (this.renewal.isEnabled) await this.#check();
+        } catch {
+          this.#setState({ hasRecovery: true, recoveryProblem: undefined });
+        }
         if (this.#isLocked || !this.#options.state.get().hasRecovery)
           throw new ClientError('VERSION_CONFLICT', 'another device changed the keys: try again');
       });
     });
   }
 
+  /**
+   * A device that changes the keys writes `recovery` and then lists the devices. This device signs its entry and then
+   * reads `recovery` again, so it receives a concurrent key in at least one of the two ways.
+   */
   recover(code: string): Promise<void> {
     return this.#queue.run(async () => {
-      const secrets = await this.#receive(await this.#recovery.open(code));
-      // An outdated entry must not take newer keys from a device that has them.
-      const held = this.#record?.secrets;
-      const more = held?.privateKey === secrets.privateKey ? held.vaultKeys : [];
-      const vaultKeys = mergeKeys(secrets.vaultKeys, more);
-      await this.#save({ secrets: { ...secrets, vaultKeys }, code: undefined, isUnused: false });
-      await this.#check();
+      let entry = await this.#recovery.readEntry();
+      let handover: Handover | undefined = await this.#recovery.open(code, entry);
+      for (let tries = 0; handover !== undefined && tries < TRIES_MAX; tries++) {
+        const secrets = await this.#receive(handover);
+        // An outdated entry must not take newer keys from a device that has them.
+        const held = this.#record?.secrets;
+        const more = held?.privateKey === secrets.privateKey ? held.vaultKeys : [];
+        const vaultKeys = mergeKeys(secrets.vaultKeys, more);
+        await this.#save({ secrets: { ...secrets, vaultKeys }, code: undefined, isUnused: false });
+        await this.#check();
+        const opened = entry;
+        entry = await this.#retry(() => this.#recovery.readEntry());
+        if (entry?.version === opened?.version) break;
+        // The recovery key may have been replaced or retired since.
+        handover = await this.#recovery.open(code, entry).catch(ignorePermanent);
+      }
       if (this.#isLocked) throw badCodeError('unlocks only keys that have been replaced');
     });
   }
@@ -319,11 +344,12 @@ export class AccountKeys {
     // Check first, so that the new device receives the latest keys if another device has rotated them in the meantime.
     await this.check();
     await this.beginUse();
-    const secrets = this.#requireUnlocked();
+    this.#requireUnlocked();
     for (const entry of await this.#vault.list('device/')) {
       const device = { ...this.#getDevice(), deviceId: parseDeviceId(entry), code };
-      if (await verifyPendingEntry(device, entry.sealed, this.#suite))
-        return this.#sendKeys(device, entry.sealed, secrets);
+      if (!(await verifyPendingEntry(device, entry.sealed, this.#suite))) continue;
+      await this.renewal.waitForClaimedKey();
+      return this.#sendKeys(device, entry.sealed, this.#requireUnlocked());
     }
     throw badCodeError('matches none of your devices');
   }
@@ -479,19 +505,20 @@ export class AccountKeys {
     // A device that was left out publishes its key too, so that it receives the next vault key.
     if (secrets?.publicKey === own.accountKey && this.renewal.isEnabled) {
       const account = toAccount(client.me(), secrets);
-      const publishing = this.#handover.publish(account, this.keyNumber, found.get(handover));
+      const publishing = this.#handover.publish(account, this.keyNumber, found);
       await publishing.catch(ignorePermanent);
+      if (isLeftOut) await this.#requestMissedKey(found).catch(ignorePermanent);
       for (const entry of [found.get(keys), ...former]) await this.#handover.recordExposure(entry);
     }
     // The recovery key of a restored vault must keep its old vault keys until the entries have been replaced.
     if (this.#isLocked || this.renewal.isRestored) await this.#recovery.observe(found);
     else {
-      const signed = found.get(device);
+      // Sign first, because a device that finds an unlisted device in `knownBy` retires the recovery key.
+      await this.#signDevice(found.get(device));
       const isChanging = this.#record?.isChanging === true;
       if (isChanging) await this.#distribute();
       const updating = this.#recovery.update('check', isChanging ? undefined : found);
       found = (await updating.catch(ignorePermanent)) ?? found;
-      await this.#signDevice(signed);
       await this.#publish(own.packages ?? 0);
     }
     this.#setState({
@@ -500,6 +527,16 @@ export class AccountKeys {
       ...this.#recovery.getState(found, this.#isLocked),
     });
     this.#isChecked = true;
+  }
+
+  /** A device that was approved just before a renewal signs its entry and deletes its used `keys/…` entry. */
+  async #requestMissedKey(found: ReadonlyMap<string, VaultEntry>): Promise<void> {
+    // The server deletes this entry when it removes the device.
+    const used = found.get(this.#entryName('keys'));
+    const isLinking = this.#getRecord().code !== undefined;
+    if (used === undefined || isLinking || !this.renewal.lacksOnlyScheduledKey(found)) return;
+    await this.#signDevice(found.get(this.#entryName('device')));
+    await this.#vault.put(used.name, undefined, used.version).catch(ignoreConflict);
   }
 
   /** Sets up the account's first device. If two devices do this at the same time, the server accepts only one device's keys. */
@@ -572,19 +609,22 @@ export class AccountKeys {
    */
   async #distribute(): Promise<void> {
     const { userId } = this.#getDevice();
-    const recipients = await this.#listRecipients();
+    // The recovery key's secrets include the IDs that the listing revokes.
+    if (this.#record?.isAlone) await this.#listRecipients();
     // A renewal excludes no device, so it must not retire a recovery key that is being created.
-    const mode = this.#record?.isRenewing ? 'check' : 'rotation';
+    const mode = this.#record?.isRenewing ? 'renewal' : 'rotation';
     const found = await this.#retry(() => this.#recovery.update(mode));
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
     if (this.renewal.isEnabled) await this.#sendKeysToAll();
     else
-      for (const entry of recipients) {
+      for (const entry of await this.#listRecipients()) {
         const device = { userId, deviceId: parseDeviceId(entry) };
         await this.#sendKeys(device, entry.sealed, this.#getSecrets());
       }
     const secrets = this.#getSecrets();
     if (this.#record?.isRenewing === true) {
+      // A device may have created a recovery key before it received the new vault key.
+      await this.#retry(() => this.#recovery.update('check'));
       await this.#packages.store([], secrets.vaultKeys, secrets.publicKey);
       return this.#save({ isChanging: false, isRenewing: undefined });
     }
@@ -612,6 +652,20 @@ export class AccountKeys {
     });
   }
 
+  /** Never replaces a `keys/…` entry, which may hold newer keys, and never encrypts to a device's own key. */
+  async #sendKeysToMissed(secrets: Secrets): Promise<void> {
+    const own = this.#getDevice();
+    const served = new Set((await this.#vault.list('keys/')).map(parseDeviceId));
+    for (const entry of await this.#listRecipients()) {
+      const device = { ...own, deviceId: parseDeviceId(entry) };
+      if (device.deviceId === own.deviceId || served.has(device.deviceId)) continue;
+      const key = await this.#handover.findHandoverKey(toAccount(own.userId, secrets), entry);
+      if (key === undefined) continue;
+      const sealed = await this.#encryptKeys(device, key, secrets);
+      await this.#vault.put(`keys/${device.deviceId}`, sealed, 0).catch(ignoreConflict);
+    }
+  }
+
   /** Returns the entries of the devices that may receive new keys. */
   async #listRecipients(): Promise<VaultEntry[]> {
     const { userId, deviceId } = this.#getDevice();
@@ -633,14 +687,13 @@ export class AccountKeys {
   }
 
   async #sendKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<void> {
+    await this.#replace(`keys/${device.deviceId}`, await this.#encryptKeys(device, entry, secrets));
+  }
+
+  /** Also records the device as a recipient. */
+  async #encryptKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<Bytes> {
     await this.#save({ recipients: [...new Set([...this.recipients, device.deviceId])] });
-    const sealed = await encryptHandover(
-      device,
-      readDeviceKey(entry),
-      this.#buildHandover(secrets),
-      this.#suite,
-    );
-    await this.#replace(`keys/${device.deviceId}`, sealed);
+    return encryptHandover(device, readDeviceKey(entry), this.#buildHandover(secrets), this.#suite);
   }
 
   /**

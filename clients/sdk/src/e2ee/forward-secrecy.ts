@@ -77,7 +77,13 @@ export class ForwardSecrecy {
       else if (account.renewal.isUnfinished) await account.renewal.finish();
       if (!account.renewal.isEnabled) return;
       this.#progress = (await store.read<Progress>(...PROGRESS)) ?? {};
-      if (this.#hasPassed(SWEEP_MS, this.#progress.sweptAtMs)) await this.#sweep();
+      const isSweepDue = this.#hasPassed(SWEEP_MS, this.#progress.sweptAtMs);
+      if (isSweepDue || account.renewal.pendingSinceMs !== undefined)
+        await account.renewal.sendToMissedDevices().catch((error: unknown) => {
+          // A full vault must not stop the deletions.
+          if (!isPermanentError(error)) throw error;
+        });
+      if (isSweepDue) await this.#sweep();
       const { pendingSinceMs } = account.renewal;
       if (pendingSinceMs === undefined) await this.#renewIfDue();
       else if (this.#hasPassed(GRACE_MS, pendingSinceMs)) await this.#deleteOldKeys();
@@ -126,7 +132,9 @@ export class ForwardSecrecy {
     if (!this.#hasPassed(waitMs, claim.timeMs) || !(await renewal.canRenew())) return;
     if (await this.#waitsForLink()) return;
     const keyNumber = account.keyNumber + (isExposed ? 2 : 1);
-    await renewal.writeClaim({ keyNumber, timeMs: client.host.nowMs(), version: claim.version });
+    const version = await renewal.writeClaim({ ...claim, keyNumber, timeMs: client.host.nowMs() });
+    // An approval that started since the first check may not have seen the claim.
+    if (await this.#waitsForLink()) return void (await renewal.writeClaim({ ...claim, version }));
     // Each check retries the rotation's commits.
     if (isExposed) await rotateKeys(this.#options, 'always').catch(() => undefined);
     await renewal.renew(keyNumber, account.rotatedKeyNumber);

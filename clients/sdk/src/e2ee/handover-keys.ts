@@ -51,12 +51,23 @@ export class HandoverKeys {
     this.#options = options;
   }
 
-  /** Publishes this device's handover key, and replaces it after each new vault key. `entry` is the published one. */
-  async publish(account: Account, keyNumber: number, entry: VaultEntry | undefined): Promise<void> {
+  /** Publishes this device's handover key, and replaces it if it is older than the vault key or opens an older one. */
+  async publish(
+    account: Account,
+    keyNumber: number,
+    found: ReadonlyMap<string, VaultEntry>,
+  ): Promise<void> {
     const { vault, suite } = this.#options;
+    const device = this.#options.getDevice();
+    const entry = found.get(formatHandoverName(device));
     const former = this.#options.getRecord();
     const held = former?.handoverKeys ?? [];
-    const key = (former?.keyNumber === keyNumber && held[0]) || (await createDeviceKey(suite));
+    const current = former?.keyNumber === keyNumber ? held[0] : undefined;
+    // Another device can send keys that this device has already received, if it retries or this device was recovered.
+    const sent = found.get(`keys/${device.deviceId}`);
+    const opened = current && sent && (await decryptHandover(device, current, sent.sealed, suite));
+    const opensOlderKey = opened?.vaultKeys.some(({ number }) => number < keyNumber) === true;
+    const key = current === undefined || opensOlderKey ? await createDeviceKey(suite) : current;
     if (key !== held[0])
       await this.#options.save({
         ...former,
@@ -65,7 +76,6 @@ export class HandoverKeys {
         keyNumber,
         sinceMs: this.#options.nowMs(),
       });
-    const device = this.#options.getDevice();
     const identity = bindTo(device, fromBase64(this.#options.getDeviceKey().publicKey));
     const isOwn = entry !== undefined && toBase64(readDeviceKey(entry.sealed)) === key.publicKey;
     if (isOwn && (await verifySignedEntry(identity, entry.sealed, account, suite))) return;
@@ -113,7 +123,7 @@ export class HandoverKeys {
     const keys = new Map<string, Bytes>();
     const protectedKeys = new Set<string>();
     for (const entry of others) {
-      const key = await this.#findHandoverKey(account, entry);
+      const key = await this.findHandoverKey(account, entry);
       if (key === undefined) continue;
       keys.set(parseDeviceId(entry), key);
       protectedKeys.add(toBase64(readDeviceKey(entry.sealed)));
@@ -125,7 +135,8 @@ export class HandoverKeys {
     return keys;
   }
 
-  async #findHandoverKey(account: Account, entry: VaultEntry): Promise<Bytes | undefined> {
+  /** Returns undefined if the device in this signed entry has not published a valid key. */
+  async findHandoverKey(account: Account, entry: VaultEntry): Promise<Bytes | undefined> {
     const { vault, suite } = this.#options;
     const device = { userId: account.userId, deviceId: parseDeviceId(entry) };
     const name = formatHandoverName(device);

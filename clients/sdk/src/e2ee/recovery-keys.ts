@@ -23,7 +23,14 @@ import {
   type RecoveryRecipient,
 } from './recovery-entry.ts';
 import type { Bytes, Suite } from './suite.ts';
-import { decryptEntry, encryptEntry, readKeyNumber, type Vault, type VaultEntry } from './vault.ts';
+import {
+  getRotatedKeyNumber,
+  decryptEntry,
+  encryptEntry,
+  readKeyNumber,
+  type Vault,
+  type VaultEntry,
+} from './vault.ts';
 
 interface RecoveryKey extends RecoveryRecipient {
   readonly id: string;
@@ -109,7 +116,7 @@ export class RecoveryKeys {
     const handover = this.#options.buildHandover();
     const encrypted = [...(handover.encrypted ?? []), deriveUsageMarker({ publicKey, binding })];
     const sealed = await encryptWithCode(code, { ...handover, encrypted });
-    const former = (await vault.read(RECOVERY)).get(RECOVERY);
+    const former = await this.readEntry();
     const id = readRecoveryId(sealed);
     const key = {
       id,
@@ -134,12 +141,15 @@ export class RecoveryKeys {
     }
   }
 
+  async readEntry(): Promise<VaultEntry | undefined> {
+    return (await this.#options.vault.read(RECOVERY)).get(RECOVERY);
+  }
+
   /** Returns the account's secrets. The next `update` tells the other devices that this one knows the code. */
-  async open(typed: string): Promise<Handover> {
-    const { vault, suite } = this.#options;
+  async open(typed: string, entry: VaultEntry | undefined): Promise<Handover> {
+    const { suite } = this.#options;
     const code = { code: typed, userId: this.#options.me() };
     const recipient = await deriveRecipient(code, suite);
-    const entry = (await vault.read(RECOVERY)).get(RECOVERY);
     const handover = entry && (await decryptWithCode(code, entry.sealed, suite));
     if (entry === undefined || handover === undefined) throw badCodeError('is incorrect');
     const own = { id: readRecoveryId(entry.sealed), publicKey: recipient.publicKey };
@@ -174,8 +184,12 @@ export class RecoveryKeys {
     await this.#save({ seen: id });
   }
 
-  /** Merges the vault's record with this device's, and gives the key any secrets that it lacks. */
-  async update(mode: 'check' | 'rotation', given?: Entries): Promise<Entries> {
+  /**
+   * Merges the vault's record with this device's, and gives the key any secrets that it lacks. `renewal` is a check that
+   * does not publish the record, because a device that lacks the new vault key could then not record a new recovery key.
+   */
+  async update(reason: 'check' | 'rotation' | 'renewal', given?: Entries): Promise<Entries> {
+    const mode = reason === 'renewal' ? 'check' : reason;
     for (let tries = 1; ; tries++) {
       const read = tries === 1 ? given : undefined;
       const found = new Map(
@@ -185,7 +199,7 @@ export class RecoveryKeys {
         await this.observe(found);
         const shared = await this.#merge(found.get(RECOVERY_KEY), mode);
         await this.#updateEntry(found, mode);
-        await this.#publish(found.get(RECOVERY_KEY), shared, mode);
+        if (reason !== 'renewal') await this.#publish(found.get(RECOVERY_KEY), shared, mode);
         return found;
       } catch (error) {
         if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
@@ -224,9 +238,10 @@ export class RecoveryKeys {
     const shared = open && parseShared(open);
     const { key: held, seen, own = [], retired: former = [] } = this.#options.getRecord();
     const offered = seen !== undefined && shared?.key?.id === seen ? shared.key : undefined;
-    // A removed device can write with an older vault key, so such a record can restrict a key but not introduce one.
-    const isNewest = entry !== undefined && readKeyNumber(entry.sealed) === vaultKeys[0]?.number;
-    const isTrusted = isNewest || (offered !== undefined && this.#isOwn(offered));
+    // A removed device can write with a key from before the rotation, so such a record can restrict a key but not introduce one.
+    const isCurrent =
+      entry !== undefined && readKeyNumber(entry.sealed) >= getRotatedKeyNumber(vaultKeys);
+    const isTrusted = isCurrent || (offered !== undefined && this.#isOwn(offered));
     const key = held ?? (isTrusted ? offered : undefined);
     const retired = [...(shared?.retired ?? [])];
     if (offered !== undefined && former.includes(offered.publicKey)) retired.push(offered.id);

@@ -7,7 +7,7 @@ import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, type Secrets, toAccount } from './device-keys.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 import type { RenewalRecord } from './handover-keys.ts';
-import { RECOVERY_KEY, RENEWAL } from './key-upkeep.ts';
+import { RECOVERY_KEY, RENEWAL, ROTATE } from './key-upkeep.ts';
 import { encodePackage, type OwnPackages, PACKAGES, type StoredPackage } from './own-packages.ts';
 import type { RecoveryKeys } from './recovery-keys.ts';
 import { randomBytes } from './suite.ts';
@@ -29,10 +29,11 @@ interface VaultKeyRenewalOptions {
   isRotationDue(): boolean;
   /** Checks the account's keys, and runs the action while no other key change can run. Rejects on a locked device. */
   withKeys<T>(action: (secrets: Secrets) => Promise<T>): Promise<T>;
-  /** These three require `withKeys`. */
+  /** These four require `withKeys`. */
   distribute(): Promise<void>;
   check(): Promise<void>;
   sendKeysToAll(): Promise<void>;
+  sendKeysToMissed(secrets: Secrets): Promise<void>;
 }
 
 /**
@@ -46,6 +47,8 @@ interface RenewalClaim {
 }
 
 const KEY_BYTES = 32;
+const POLL_MS = 500;
+const POLLS_MAX = 20;
 
 export class VaultKeyRenewal {
   readonly #options: VaultKeyRenewalOptions;
@@ -75,8 +78,11 @@ export class VaultKeyRenewal {
   /** Set if `deleteKeysBefore` is pending. It is the time at which this device learned of the newest key. */
   get pendingSinceMs(): number | undefined {
     const { record } = this;
-    const newest = this.#keys[0]?.number ?? 0;
-    const isDone = record?.oldestKey === newest && this.oldestKeyNumber === newest;
+    const newest = this.#newestKeyNumber;
+    const isDone =
+      record?.oldestKey === newest &&
+      this.oldestKeyNumber === newest &&
+      record.handoverKeys.length === 1;
     return isDone || this.#scheduledKeyNumber === 0 ? undefined : record?.sinceMs;
   }
 
@@ -105,9 +111,45 @@ export class VaultKeyRenewal {
     return parseClaim((await this.#options.vault.read(RENEWAL)).get(RENEWAL));
   }
 
-  /** Rejects with VERSION_CONFLICT if another device has replaced `version`. */
-  async writeClaim({ keyNumber, timeMs, version }: RenewalClaim): Promise<void> {
-    await this.#options.vault.put(RENEWAL, encodeJson([keyNumber, Math.floor(timeMs)]), version);
+  /** Returns the new version. Rejects with VERSION_CONFLICT if another device has replaced `version`. */
+  writeClaim({ keyNumber, timeMs, version }: RenewalClaim): Promise<number> {
+    return this.#options.vault.put(RENEWAL, encodeJson([keyNumber, Math.floor(timeMs)]), version);
+  }
+
+  /**
+   * Call this after finding a device that waits to be linked. A renewal that is claimed later is postponed for that
+   * device. The wait is bounded, because the device that made the claim may have closed.
+   */
+  async waitForClaimedKey(): Promise<void> {
+    if (!this.isEnabled) return;
+    const { host } = this.#options.client;
+    for (let polls = 0; polls < POLLS_MAX; polls++) {
+      const { keyNumber } = await this.readClaim();
+      if (await this.#options.withKeys(async () => keyNumber <= this.#newestKeyNumber)) return;
+      await new Promise<void>((resolve) => void host.after(POLL_MS, resolve));
+    }
+  }
+
+  /** Whether the vault uses the key after this device's newest, and that key was claimed for a renewal. */
+  lacksOnlyScheduledKey(found: ReadonlyMap<string, VaultEntry>): boolean {
+    const packages = found.get(PACKAGES);
+    if (packages === undefined || found.has(ROTATE)) return false;
+    const next = this.#newestKeyNumber + 1;
+    return (
+      readKeyNumber(packages.sealed) === next && parseClaim(found.get(RENEWAL)).keyNumber === next
+    );
+  }
+
+  /** Sends a scheduled key to the devices that signed their entries after it was distributed. */
+  async sendToMissedDevices(): Promise<void> {
+    if (this.#keys[0]?.renews === undefined) return;
+    await this.#options.withKeys(async (secrets) => {
+      const isScheduled = this.#keys[0]?.renews !== undefined;
+      if (!isScheduled || this.#isRestored || this.#options.isRotationDue()) return;
+      // A recipient that already has the key would have to replace a handover key that opens older keys.
+      const vaultKeys = this.#keys.filter(({ number }) => number === this.#newestKeyNumber);
+      await this.#options.sendKeysToMissed({ ...secrets, vaultKeys });
+    });
   }
 
   canRenew(): Promise<boolean> {
@@ -166,7 +208,7 @@ export class VaultKeyRenewal {
       const missing = copy.filter(([ref]) => !held.has(ref));
       // The server would otherwise hand out packages again that have been used and deleted.
       await packages.generate(toAccount(client.me(), secrets), this.#keys, 'all', missing);
-      await this.writeClaim({ keyNumber: this.#keys[0]?.number ?? 0, timeMs: 0, version });
+      await this.writeClaim({ keyNumber: this.#newestKeyNumber, timeMs: 0, version });
       await this.#options.check();
     });
   }
@@ -190,6 +232,10 @@ export class VaultKeyRenewal {
 
   get #keys(): readonly VaultKey[] {
     return this.#options.getRecord()?.secrets?.vaultKeys ?? [];
+  }
+
+  get #newestKeyNumber(): number {
+    return this.#keys[0]?.number ?? 0;
   }
 
   get #scheduledKeyNumber(): number {

@@ -121,6 +121,11 @@ export function readKeyNumber(sealed: Bytes): number {
   return new DataView(sealed.buffer, sealed.byteOffset).getUint32(1);
 }
 
+/** Returns the number of the newest key that excluded a device, or 0 if there are no keys. */
+export function getRotatedKeyNumber(keys: readonly VaultKey[]): number {
+  return Math.max(0, ...keys.map(({ number, renews }) => renews ?? number));
+}
+
 /** Returns undefined if none of the keys can decrypt the entry. */
 export async function decryptEntry(
   { name, sealed }: Pick<VaultEntry, 'name' | 'sealed'>,
