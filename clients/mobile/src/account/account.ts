@@ -22,6 +22,7 @@ export const SecureStore = Platform.OS === 'web' ? WEB_STORAGE : Keychain;
 export const account = new PasswordAccount({
   modules: { AppState, Crypto, Network, ParleyDevice, Platform, SecureStore, SQLite },
   push: createPush,
+  badgeCountsReplies: true,
   files: expoFiles(FileSystem),
   ...(encryption && { e2ee: encryption }),
   deviceName: `Parley for ${Platform.select({ ios: 'iOS', android: 'Android', default: 'mobile' })}`,

@@ -27,6 +27,8 @@ export interface NativeOptions {
   readonly modules: NativeModules;
   /** Enables push notifications. Use `expoPush(Notifications)`. */
   readonly push?: CreatePush;
+  /** Adds unread thread replies to the iOS badge. Set it only if the app shows threads, where the user can read them. */
+  readonly badgeCountsReplies?: boolean;
   /**
    * Enables attachments. Use `expoFiles(FileSystem)`. With `true`, files are held in memory, and the SDK replaces the
    * global `Blob`.
@@ -85,6 +87,7 @@ export class DeviceSession implements NativeSession {
   readonly #storage: UserStorage;
   readonly #encryption: NativeEncryption | undefined;
   readonly #sending: BackgroundSending;
+  readonly #badgeCountsReplies: boolean;
   #subscriptions: (() => void)[] = [];
 
   constructor(
@@ -107,6 +110,7 @@ export class DeviceSession implements NativeSession {
     this.#storage = storage;
     this.#encryption = options.e2ee;
     this.#sending = sending;
+    this.#badgeCountsReplies = options.badgeCountsReplies === true;
     this.url = server.url;
     this.foreground = foreground;
     this.media =
@@ -171,7 +175,8 @@ export class DeviceSession implements NativeSession {
     let wasLive = false;
     const update = (): void => {
       const isLive = client.connection.get().phase === 'live';
-      if (isLive) push.setBadge(countBadge(client)).catch(() => undefined);
+      const count = this.#badgeCountsReplies ? countBadge(client) : client.unread.get().messages;
+      if (isLive) push.setBadge(count).catch(() => undefined);
       if (isLive && !wasLive)
         push.register().then(
           (status) => pushState.set({ status }),
@@ -182,7 +187,7 @@ export class DeviceSession implements NativeSession {
     this.#subscriptions = [
       client.connection.subscribe(update),
       client.unread.subscribe(update),
-      unreadReplies(client).subscribe(update),
+      ...(this.#badgeCountsReplies ? [unreadReplies(client).subscribe(update)] : []),
       client.on('deleted', ({ conversationId }) => {
         push.dismiss(conversationId).catch(() => undefined);
       }),
