@@ -192,7 +192,7 @@ export function testWebBuild(): void {
     await app.page.getByRole('dialog').locator('img').waitFor({ state: 'attached' });
     await app.check('photo');
     await app.tap('Close', 'Record a voice message');
-    await app.check('recording', /0:0[1-9]/);
+    await app.check('recording', /\b0:0[1-9]/);
     await app.tap('Stop recording');
     await app.findButton(/^Remove /).waitFor();
     await app.check('recorded');
