@@ -20,13 +20,16 @@ import { isManager, managesAsServerAdmin, overrideRole } from '../roles/server-a
 const FORMER_MEMBER: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 
 /**
- * Returns whether an invitation is still authorized by the account that created it. The creator's membership and role
- * are checked separately, in the conversation's log. `invitee` is undefined if the caller does not have an account.
+ * Returns whether an invitation is still authorized by the account that created it, and is not part of a revoked sign-up
+ * link. The creator's membership and role are checked separately, in the conversation's log. `invitee` is undefined if
+ * the caller does not have an account.
  */
 export function* isInviteAuthorized(
+  groupCode: string,
   { creator, target }: Plain<InviteAnswer>,
   invitee?: Caller,
 ): Routine<boolean> {
+  if (yield* perform({ ask: 'signup-revoked', groupCode })) return false;
   // Older brokers do not report the creator.
   if (isZero(creator)) return true;
   if ((yield* perform({ ask: 'account-state', userId: encodeId('usr', creator) })) !== 'active')

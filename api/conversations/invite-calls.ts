@@ -140,7 +140,7 @@ function* acceptInvite(
   if (found !== undefined && found.application !== getApplication(caller.user))
     throw unknownInviteError();
   if (found?.encrypted === true) yield* requireKeys([caller.user], caller);
-  const isBacked = found !== undefined && (yield* isInviteAuthorized(found, caller));
+  const isBacked = found !== undefined && (yield* isInviteAuthorized(request.code, found, caller));
   if (isBacked) yield* authorizeChannelInvite(conversation, found.creator, caller);
   const presented = isBacked ? secret : NO_SECRET;
   const commit = yield* submitAccept({
@@ -264,7 +264,7 @@ function* requireUsableInvite(
   const { conversation, secret } = parseInviteCode(code);
   const found = yield* queryInvite(conversation, { secret });
   // The caller is anonymous, and so outside every named application.
-  if (found.application !== BUILT_IN || !(yield* isInviteAuthorized(found)))
+  if (found.application !== BUILT_IN || !(yield* isInviteAuthorized(code, found)))
     throw unknownInviteError();
   const { usedUp, expireTimeMs, closed } = found;
   if ((usedUp && !mayBeUsedUp) || (expireTimeMs > 0 && expireTimeMs <= context.wallMs()))

@@ -45,6 +45,8 @@ export type RoutineRequest =
   | { readonly ask: 'space' }
   /** Returns whether the account may act. The result is never cached. */
   | { readonly ask: 'account-state'; readonly userId: string }
+  /** Returns true if a sign-up link into this group invitation has been revoked. */
+  | { readonly ask: 'signup-revoked'; readonly groupCode: string }
   /** Returns the subset of `users` whose accounts an application manages. */
   | { readonly ask: 'app-users'; readonly users: readonly Uint8Array[] }
   /** Returns each user's names, including those that the caller must not see. */
@@ -170,6 +172,7 @@ interface Results {
   check: boolean;
   blocked: readonly Uint8Array[];
   'account-state': AccountState;
+  'signup-revoked': boolean;
   'unknown-users': readonly Uint8Array[];
   friends: readonly Uint8Array[];
   'app-users': readonly Uint8Array[];

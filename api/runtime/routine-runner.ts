@@ -278,6 +278,8 @@ export class RoutineRunner {
         return this.#settle(identity.findAppRole(request.user), done);
       case 'account-state':
         return this.#settle(identity.getAccountState(request.userId), done);
+      case 'signup-revoked':
+        return this.#settle(identity.isSignupLinkRevoked(request.groupCode), done);
       case 'blocked':
         return this.#settle(this.#findBlocked(request), done);
       case 'check':

@@ -249,6 +249,10 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(this.accountStates.get(userId) ?? 'active');
   }
 
+  isSignupLinkRevoked(): Promise<boolean> {
+    return Promise.resolve(false);
+  }
+
   /** Nobody is a server admin, and every name is free. */
   callChannels(call: string, wanted: unknown): Promise<unknown> {
     return Promise.resolve(

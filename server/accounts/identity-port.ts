@@ -122,6 +122,10 @@ export class IdentityGateway implements IdentityPort {
     return this.#identity.getAccountState(userId);
   }
 
+  isSignupLinkRevoked(groupCode: string): Promise<boolean> {
+    return this.#identity.isSignupLinkRevoked(groupCode);
+  }
+
   async findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return toRawIds(await this.#identity.findAppUsers(toUserIds(users)));
   }

@@ -115,6 +115,10 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return this.#later(() => 'active');
   }
 
+  isSignupLinkRevoked(): Promise<boolean> {
+    return this.#later(() => false);
+  }
+
   /** Nobody is a server admin, and every name is free. */
   callChannels(call: string, wanted: unknown): Promise<unknown> {
     return Promise.resolve(

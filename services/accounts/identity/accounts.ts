@@ -20,6 +20,7 @@ import type {
   SignUpRequest,
 } from './contract.ts';
 import type { Devices } from './devices.ts';
+import { deriveInviteId, readGroupCode } from './group-signup-codes.ts';
 import { type KeyRotationStores, removeKeyHolders } from './key-rotation.ts';
 import type { LoginThrottle } from './login-throttle.ts';
 import { newUserId } from './new-ids.ts';
@@ -520,7 +521,9 @@ export function inviteCodeRequired(): ParleyError {
 
 /** The hash under which an invite code is stored. */
 export function hashInviteCode(code: string): Uint8Array {
-  return createHash('sha256').update('parley.signup-code.v1\0').update(code.trim()).digest();
+  const hash = createHash('sha256').update('parley.signup-code.v1\0').update(code.trim()).digest();
+  hash.set(deriveInviteId(readGroupCode(code)));
+  return hash;
 }
 
 /** Hashes a code that is valid only for this account. */

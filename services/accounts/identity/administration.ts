@@ -271,7 +271,7 @@ export class Administration {
     terms?: InviteTerms,
   ): Promise<{ readonly code: string; readonly url: string; readonly invite: InviteRecord }> {
     const { publicUrl } = this.#options;
-    await this.invitations.requireGroupCodeSupport(terms);
+    await this.invitations.checkGroupCode(terms);
     const code = await createSignupCode(this.#options, uses, terms);
     const url = publicUrl === '' ? '' : buildSignupLink(code, publicUrl);
     return { code, url, invite: await this.#requireInvite(toInviteId(code)) };

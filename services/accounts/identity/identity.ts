@@ -63,6 +63,7 @@ import type {
 } from './contract.ts';
 import { Devices } from './devices.ts';
 import { shouldDeleteMessages, AccountEraser } from './account-eraser.ts';
+import { deriveInviteId } from './group-signup-codes.ts';
 import { Guests } from './guests.ts';
 import type {
   AccountKeys,
@@ -562,6 +563,11 @@ export class Identity {
 
   getAccountState(userId: string): Promise<AccountState> {
     return this.#options.stores.accounts.getState(parseUserId(userId, 'userId'));
+  }
+
+  /** Returns true if a sign-up link into this group invitation has been revoked. */
+  async isSignupLinkRevoked(groupCode: string): Promise<boolean> {
+    return (await this.#options.stores.inviteQueue.isRevoked(deriveInviteId(groupCode))) === true;
   }
 
   /** Returns disabled and erased users. */

@@ -13,7 +13,7 @@ import {
   type InviteTerms,
 } from './adapters/pg-invite-queue.ts';
 import type { PgStores } from './adapters/pg-stores.ts';
-import { appendGroupCode } from './group-signup-codes.ts';
+import { appendGroupCode, deriveInviteId } from './group-signup-codes.ts';
 import { parseAddressList } from './sign-in/address-list.ts';
 import { getEmailTemplates, type InviteSender } from './sign-in/email-templates.ts';
 import { classifyMailError, trySend, type MailError, type Mailer } from './sign-in/email.ts';
@@ -74,20 +74,22 @@ export class Invitations {
     readonly remaining: readonly string[];
   }> {
     const { clock } = this.#options;
-    await this.requireGroupCodeSupport(request);
+    await this.checkGroupCode(request);
     this.requireMailer();
     checkTerms(request);
     if (request.queue === true) await this.requireUpgrade();
     const addresses = parseAddressList(request.emails.join('\n'));
     if (addresses.length === 0 || addresses.length > INVITES_MAX)
       throw fieldError('emails', `provide 1 to ${INVITES_MAX} addresses`);
+    if (request.groupCode && addresses.length > 1 && !request.allowPartial)
+      throw fieldError('emails', 'each address needs its own group link: provide one address');
     const sender = await this.describeSender(request);
     const untilMs = request.allowPartial ? clock.monotonicMs() + PARTIAL_MS : Infinity;
     const invites: MailedInvite[] = [];
     for (const email of addresses) {
       const conflict = await this.#findConflict(email);
       invites.push({ email, trouble: conflict ?? (await this.#invite(email, request, sender)) });
-      if (clock.monotonicMs() > untilMs) break;
+      if (request.groupCode || clock.monotonicMs() > untilMs) break;
     }
     return { invites, remaining: addresses.slice(invites.length) };
   }
@@ -141,11 +143,16 @@ export class Invitations {
     if (!this.#isUpgraded) throw upgradeRequiredError();
   }
 
-  /** Rejects a link into a group until every node checks the group's invitation at sign-up. */
-  async requireGroupCodeSupport({ groupCode }: InviteTerms = {}): Promise<void> {
+  /**
+   * Rejects a link into a group until every node checks both of its parts. Also rejects a group invitation that another
+   * link uses, because revoking one link would end the other.
+   */
+  async checkGroupCode({ groupCode }: InviteTerms = {}): Promise<void> {
     if (!groupCode) return;
     this.#hasGroupCodes ||= (await this.#options.supportsGroupCodes?.()) === true;
     if (!this.#hasGroupCodes) throw upgradeRequiredError();
+    if ((await this.#options.stores.inviteQueue.isRevoked(deriveInviteId(groupCode))) !== undefined)
+      throw fieldError('groupCode', 'another invitation uses this group link: create a new link');
   }
 
   /** Describes the account that this person should use instead of a new account. */

@@ -1,5 +1,5 @@
 // @gate
-/** A link that creates an account and joins a group creates no account once either of its parts has ended. */
+/** A link that creates an account and joins a group admits nobody once either of its parts is revoked. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
@@ -15,6 +15,8 @@ interface Link {
   readonly code: string;
   readonly groupCode: string;
   readonly url: string;
+  /** The path of the group's invitations. */
+  readonly path: string;
   readonly revokePath: string;
 }
 
@@ -50,12 +52,16 @@ describe('a sign-up link into a group', () => {
       ...group,
     });
     const path = `/v1/conversations/${String(created['conversationId'])}/invites`;
-    const invite = await creator.request('POST', path, limits);
-    assert.equal(invite['status'], 201, JSON.stringify([created, invite]));
-    const groupCode = String(invite['code']);
+    const { groupCode, revokePath } = await createGroupInvite(creator, path, limits);
     const { code, url } = await callAdmin(creator, 'CreateInvite', { uses: 10, groupCode });
+    return { code: String(code), url: String(url), groupCode, path, revokePath };
+  }
+
+  async function createGroupInvite(creator: RestUser, path: string, limits: Json = {}) {
+    const invite = await creator.request('POST', path, limits);
+    assert.equal(invite['status'], 201, JSON.stringify(invite));
     const revokePath = `${path}/${String(invite['inviteId'])}`;
-    return { code: String(code), url: String(url), groupCode, revokePath };
+    return { groupCode: String(invite['code']), revokePath };
   }
 
   async function assertEnded({ code }: Link, state: string): Promise<void> {
@@ -112,13 +118,70 @@ describe('a sign-up link into a group', () => {
 
   it('can be emailed', async () => {
     const link = await createLink(ana);
-    const { groupCode } = link;
+    const { groupCode, revokePath } = await createGroupInvite(ana, link.path);
     await callAdmin(ana, 'MailInvites', { emails: ['gran@example.org'], queue: true, groupCode });
     const pattern = new RegExp(`${PUBLIC_URL}/join/${groupCode}\\?invite=([\\w.-]+)`);
     const code = await inbox.waitForMail('gran@example.org', pattern);
     assert.equal(await readState(code), 'valid');
-    await ana.request('DELETE', link.revokePath);
+    await ana.request('DELETE', revokePath);
     await assertEnded({ ...link, code }, 'invalid');
+  });
+
+  it('admits nobody to the group once it is revoked in the console', async () => {
+    const [link, other] = [await createLink(ana), await createLink(ana)];
+    const user = requireUser(await signUp(other.code));
+    const { invites } = await callAdmin(ana, 'ListInvites', { limit: 2 });
+    await callAdmin(ana, 'RevokeInvite', { invite: (invites as Json[])[1]?.['inviteId'] });
+    await assertEnded(link, 'invalid');
+    const inviteCode = link.groupCode.toUpperCase();
+    const guest = { inviteCode, displayName: 'Gus', requestId: randomUUID() };
+    const responses = [
+      await join(user, link),
+      await join(user, { ...link, groupCode: inviteCode }),
+      await user.request('GET', `/v1/invites/${link.groupCode}`),
+      await user.request('POST', '/v1/auth/guest', guest, ''),
+    ];
+    assert.deepEqual(
+      responses.map(({ reason }) => reason),
+      responses.map(() => 'INVITE_UNKNOWN'),
+    );
+    assert.equal((await join(user, other))['memberCount'], 2);
+  });
+
+  it('shares its group link with no other invitation', async () => {
+    const link = await createLink(ana);
+    const { groupCode } = link;
+    const responses = [
+      await callAdmin(ana, 'CreateInvite', { uses: 1, groupCode }),
+      await callAdmin(ana, 'MailInvites', { emails: ['one@example.org'], groupCode }),
+      await callAdmin(ana, 'MailInvites', {
+        emails: ['one@example.org two@example.org'],
+        groupCode: (await createGroupInvite(ana, link.path)).groupCode,
+      }),
+    ];
+    assert.deepEqual(
+      responses.map(({ reason }) => reason),
+      responses.map(() => 'BAD_FIELD'),
+    );
+  });
+
+  it('ends for only the revoked address of a batch', async () => {
+    const link = await createLink(ana);
+    const user = requireUser(await signUp(link.code));
+    const mail = async (emails: unknown): Promise<[Link, unknown]> => {
+      const { groupCode } = await createGroupInvite(ana, link.path);
+      const request = { emails, groupCode, queue: true, allowPartial: true };
+      const { invites, remaining } = await callAdmin(ana, 'MailInvites', request);
+      const address = String((invites as Json[])[0]?.['email']);
+      const code = await inbox.waitForMail(address, /\?invite=([\w.-]+)/);
+      return [{ ...link, code, groupCode }, remaining];
+    };
+    const [wrong, remaining] = await mail(['wrong@example.org, aunt@example.org']);
+    assert.deepEqual(remaining, ['aunt@example.org']);
+    const [aunt] = await mail(remaining);
+    await callAdmin(ana, 'RevokeInvite', { invite: wrong.code });
+    assert.equal((await join(user, wrong))['reason'], 'INVITE_UNKNOWN');
+    assert.equal((await join(requireUser(await signUp(aunt.code)), aunt))['memberCount'], 2);
   });
 
   it('rejects text that is not a group’s code', async () => {

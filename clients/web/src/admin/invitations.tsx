@@ -24,7 +24,6 @@ export function Invitations(): ReactNode {
       <Section title={adminStrings.inviteNew}>
         {answer?.canMail === true && <InviteByEmail onSent={pending.refetch} />}
         <InviteByLink hasGroupField onCreated={list.refetch} />
-        <p className="note">{adminStrings.revokeKeepsGroupLink}</p>
       </Section>
       <PendingInvites list={pending} />
       <ClaimList />

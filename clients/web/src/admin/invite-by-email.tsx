@@ -1,6 +1,6 @@
 /** Queues sign-up links for typed or pasted addresses. Addresses that the server skipped stay in the field. */
 import type { Conversation } from '@parley/sdk';
-import { withGroupInvite } from '@parley/sdk/internal';
+import { mailGroupInvites } from '@parley/sdk/internal';
 import { type ReactNode, useId, useState } from 'react';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { getErrorText, useAdmin } from './admin-client.ts';
@@ -30,13 +30,15 @@ export function InviteByEmail({ group, onSent }: InviteByEmailProps): ReactNode 
       ttlMs: TTL_MS,
     };
     setResults([]);
-    // The server parses the addresses, so this is only an upper bound.
-    const uses = Math.max(1, text.split('@').length - 1);
-    const { invites } = await (group === undefined
-      ? admin.call('MailInvites', request)
-      : withGroupInvite(group, { uses, ttlMs: TTL_MS }, (groupCode) =>
-          admin.call('MailInvites', { ...request, groupCode }),
-        ));
+    const invites =
+      group === undefined
+        ? (await admin.call('MailInvites', request)).invites
+        : await mailGroupInvites(group, request.emails, {
+            ttlMs: TTL_MS,
+            mail: (emails, groupCode) =>
+              admin.call('MailInvites', { ...request, emails, groupCode, allowPartial: true }),
+            describeError: getErrorText,
+          });
     setResults(invites);
     setText(
       invites.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email])).join('\n'),

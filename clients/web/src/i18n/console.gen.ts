@@ -1,5 +1,5 @@
 /** Generated from console/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 748;
+export const MESSAGE_COUNT = 747;
 
 export type Messages = {
   administration: string;
@@ -527,7 +527,6 @@ export type Messages = {
   uses: string;
   groupLink: string;
   badGroupLink: string;
-  revokeKeepsGroupLink: string;
   makeInvite: string;
   inviteTerms: (uses: number, until: string) => string;
   inviteCreator: (name: string) => string;

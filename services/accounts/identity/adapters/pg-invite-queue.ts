@@ -102,6 +102,13 @@ const GET_STATE: Statement = {
     from signup_codes where code_hash = $1`,
   isRead: true,
 };
+/** The range selects the hashes that start with the ID, through the primary key. */
+const IS_REVOKED: Statement = {
+  name: 'invites_is_revoked',
+  text: `select bool_or(revoked_at is not null) as is_revoked from signup_codes
+    where code_hash between $1::bytea and $1::bytea || decode(repeat('ff', 24), 'hex')`,
+  isRead: true,
+};
 /** If this node fails, the email becomes due again. */
 const TAKE: Statement = {
   name: 'invite_queue_take',
@@ -183,6 +190,14 @@ export class PgInviteQueue {
   async getState(codeHash: Uint8Array, userId?: UserId): Promise<InviteState> {
     const [row] = await this.#database.query(GET_STATE, [codeHash, toOptionalUuid(userId)]);
     return row === undefined ? 'invalid' : (readText(row, 'state') as InviteState);
+  }
+
+  /** Returns undefined if no link has this ID. */
+  async isRevoked(inviteId: Uint8Array): Promise<boolean | undefined> {
+    if (inviteId.length === 0) return undefined;
+    const [row] = await this.#database.query(IS_REVOKED, [inviteId]);
+    const isRevoked = row?.['is_revoked'];
+    return typeof isRevoked === 'boolean' ? isRevoked : undefined;
   }
 
   /** Leases the email that has waited longest, and drops the emails of accounts that can no longer be claimed. */

@@ -26,22 +26,71 @@ export function useFamilyGroup(): Conversation | undefined {
 
 /**
  * Creates a group invitation, and calls `createSignup` to make sign-up codes depend on it. A `ttlMs` of 0 never expires.
- * If that call fails, the group invitation is revoked, because a group has room for only 50.
+ * If that call fails or `isUsed` returns false, the group invitation is revoked, because a group has room for only 50.
  */
 export async function withGroupInvite<T>(
   { invites }: Conversation,
   { uses, ttlMs }: { readonly uses: number; readonly ttlMs: number },
   createSignup: (groupCode: string) => Promise<T>,
+  isUsed: (result: T) => boolean = () => true,
 ): Promise<T> {
   const invitation = await invites.create({
     usesMax: uses,
     accountsOnly: true,
     ...(ttlMs > 0 && { expires: new Date(Date.now() + ttlMs) }),
   });
+  const revoke = (): void => void invites.revoke(invitation.inviteId).catch(() => undefined);
   try {
-    return await createSignup(invitation.code);
+    const result = await createSignup(invitation.code);
+    if (!isUsed(result)) revoke();
+    return result;
   } catch (error) {
-    invites.revoke(invitation.inviteId).catch(() => undefined);
+    revoke();
     throw error;
   }
+}
+
+interface MailOutcome {
+  readonly email: string;
+  readonly trouble?: string;
+}
+
+interface GroupMailOptions {
+  readonly ttlMs: number;
+  /** Calls `MailInvites` with `allowPartial`, which parses the entries and invites only the first address. */
+  readonly mail: (
+    emails: readonly string[],
+    groupCode: string,
+  ) => Promise<{
+    readonly invites: readonly MailOutcome[];
+    readonly remaining?: readonly string[];
+  }>;
+  readonly describeError: (error: unknown) => string;
+}
+
+/**
+ * Gives each address its own group invitation, so that revoking one does not affect the others. Rejects only if the first
+ * call fails. A later failure becomes the outcome of the remaining addresses.
+ */
+export async function mailGroupInvites(
+  group: Conversation,
+  entries: readonly string[],
+  { ttlMs, mail, describeError }: GroupMailOptions,
+): Promise<readonly MailOutcome[]> {
+  const outcomes: MailOutcome[] = [];
+  for (let emails = entries; emails.length > 0; )
+    try {
+      const { invites, remaining = [] } = await withGroupInvite(
+        group,
+        { uses: 1, ttlMs },
+        (groupCode) => mail(emails, groupCode),
+        (response) => response.invites.some(({ trouble }) => !trouble),
+      );
+      outcomes.push(...invites);
+      emails = remaining;
+    } catch (error) {
+      if (outcomes.length === 0) throw error;
+      return [...outcomes, ...emails.map((email) => ({ email, trouble: describeError(error) }))];
+    }
+  return outcomes;
 }

@@ -1806,7 +1806,7 @@ export type CreateInviteRequest = Message<"parley.admin.v1.CreateInviteRequest">
 
   /**
    * The code of a group invitation. The sign-up code then works only while that invitation is usable, and the link
-   * also joins the group.
+   * also joins the group. Revoking the sign-up code ends the invitation too, so each code needs its own invitation.
    *
    * @generated from field: string group_code = 3;
    */

@@ -183,7 +183,7 @@ export type MailInvitesRequest = Message<"parley.admin.v1.MailInvitesRequest"> &
   ttlMs: bigint;
 
   /**
-   * As in CreateInviteRequest.
+   * As in CreateInviteRequest. It serves one address. With `allow_partial`, the others are returned in `remaining`.
    *
    * @generated from field: string group_code = 6;
    */
