@@ -180,8 +180,9 @@ export function* checkGroupInvite(
 ): Routine<'valid' | 'used' | 'expired' | 'invalid'> {
   const { conversation, secret } = parseInviteCode(code);
   try {
-    const found = yield* readInvite(conversation, { secret }, true);
+    const found = yield* queryInvite(conversation, { secret });
     if (found.closed || found.application !== BUILT_IN) return 'invalid';
+    if (!(yield* isInviteAuthorized(code, found))) return 'invalid';
     if (found.expireTimeMs > 0 && found.expireTimeMs <= nowMs) return 'expired';
     return found.usedUp ? 'used' : 'valid';
   } catch (error) {

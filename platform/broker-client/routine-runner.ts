@@ -8,7 +8,7 @@ import { toRawIds, toUserIds } from '../../api/methods/address.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import type { RequestOf } from '../../api/methods/method-names.ts';
 import type { MediaOperations } from '../../api/routines/media-operations.ts';
-import type { SearchPort } from '../../api/routines/ports.ts';
+import type { IdentityPort, SearchPort } from '../../api/routines/ports.ts';
 import type {
   ModeratedMessage,
   Routine,
@@ -42,8 +42,16 @@ export interface RoutineDependencies {
   readonly sendHook: { moderate(message: ModeratedMessage): Promise<Verdict> };
 }
 
+/** The accounts that invitations depend on. */
+export interface InviteAuthority
+  extends Pick<IdentityPort, 'getAccountState' | 'isSignupLinkRevoked'> {
+  isServerAdmin(userId: string): Promise<boolean>;
+}
+
 /** A service supplies the dependencies that its routines use. */
-type Supplied = Partial<RoutineDependencies & { readonly search: SearchPort }>;
+type Supplied = Partial<
+  RoutineDependencies & { readonly search: SearchPort; readonly invites: InviteAuthority }
+>;
 
 /** The costs of a search's matching to the work budget. */
 const SLICE_COST = 32_768;
@@ -89,6 +97,13 @@ async function executeRequest(request: RoutineRequest, deps: Supplied): Promise<
       return toRawIds(await use('identity').findAppUsers(toUserIds(request.users)));
     case 'app-role':
       return (await use('identity').findAppRoles(toUserIds([request.user])))[0]?.role;
+    case 'account-state':
+      return use('invites').getAccountState(request.userId);
+    case 'signup-revoked':
+      return use('invites').isSignupLinkRevoked(request.groupCode);
+    case 'channels':
+      invariant(request.call === 'isServerAdmin', 'routine.method-supported');
+      return use('invites').isServerAdmin(String(request.argument));
     case 'identity': {
       const { method, caller } = request;
       invariant(method === 'UserGroups.List' && caller !== undefined, 'routine.method-supported');

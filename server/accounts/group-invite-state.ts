@@ -4,7 +4,7 @@ import type { Stores } from '../../api/store-client/stores.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
-import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
+import { type InviteAuthority, runRoutine } from '../../platform/broker-client/routine-runner.ts';
 import type { InviteState } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
 
 interface GroupInviteSource {
@@ -14,10 +14,12 @@ interface GroupInviteSource {
 
 export async function queryGroupInviteState(
   { chats, clock }: GroupInviteSource,
+  invites: InviteAuthority,
   code: string,
 ): Promise<InviteState> {
   const stores = chats();
   if (stores === undefined)
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
-  return runRoutine(checkGroupInvite(code, clock.nowMs()), { broker: new BrokerClient(stores) });
+  const broker = new BrokerClient(stores);
+  return runRoutine(checkGroupInvite(code, clock.nowMs()), { broker, invites });
 }

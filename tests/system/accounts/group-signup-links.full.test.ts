@@ -116,6 +116,16 @@ describe('a sign-up link into a group', () => {
     await assertEnded(link, 'invalid');
   });
 
+  it('creates no account while the creator of the group’s link is disabled', async () => {
+    const member = requireUser(await signUp((await createLink(ana)).code));
+    const user = `user${count}`;
+    const link = await createLink(member);
+    const { code } = await callAdmin(ana, 'CreateInvite', { uses: 1, groupCode: link.groupCode });
+    assert.equal(await readState(String(code)), 'valid');
+    assert.equal((await callAdmin(ana, 'DisableUser', { user }))['status'], 200);
+    await assertEnded({ ...link, code: String(code) }, 'invalid');
+  });
+
   it('can be emailed', async () => {
     const link = await createLink(ana);
     const { groupCode, revokePath } = await createGroupInvite(ana, link.path);
