@@ -6,7 +6,9 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { PgDevices } from './adapters/pg-devices.ts';
+import type { PgVaults } from './adapters/pg-vaults.ts';
 import type { Caller, Device, DeviceInput, DevicePatch } from './contract.ts';
+import { listOtherIds } from './key-rotation.ts';
 import { parseDeviceId, newDeviceId } from './new-ids.ts';
 import type { DeviceRow } from './ports.ts';
 import { parseRegistration } from './push-registration.ts';
@@ -18,11 +20,13 @@ const PUSHED_MAX = 50;
 
 export class Devices {
   readonly #store: PgDevices;
+  readonly #vaults: PgVaults;
   readonly #sessions: Sessions;
   readonly #clock: Clock;
 
-  constructor(store: PgDevices, sessions: Sessions, clock: Clock) {
-    this.#store = store;
+  constructor(stores: { devices: PgDevices; vaults: PgVaults }, sessions: Sessions, clock: Clock) {
+    this.#store = stores.devices;
+    this.#vaults = stores.vaults;
     this.#sessions = sessions;
     this.#clock = clock;
   }
@@ -86,11 +90,25 @@ export class Devices {
     );
   }
 
-  /** Revokes the sessions first, so that a removed device never has a valid session. */
+  /**
+   * Also removes the device's former IDs, under which it would still receive new encryption keys. They go first, so that
+   * a retry still finds them.
+   */
   async remove(caller: Caller, id: string): Promise<void> {
-    const { deviceId } = await this.#requireDevice(caller, id);
-    await this.#sessions.revoke({ userId: caller.userId, deviceId });
-    await this.#store.removeDevice(caller.userId, deviceId);
+    const { userId } = caller;
+    const { deviceId, createTimeMs } = await this.#requireDevice(caller, id);
+    for (const otherId of await listOtherIds(this.#vaults, userId, deviceId)) {
+      const other = await this.#store.findDevice(userId, otherId);
+      const isFormer = other !== undefined && other.createTimeMs <= createTimeMs;
+      if (isFormer && otherId !== caller.deviceId) await this.#removeId(userId, otherId);
+    }
+    await this.#removeId(userId, deviceId);
+  }
+
+  /** Revokes the sessions first, so that a removed device never has a valid session. */
+  async #removeId(userId: UserId, deviceId: DeviceId): Promise<void> {
+    await this.#sessions.revoke({ userId, deviceId });
+    await this.#store.removeDevice(userId, deviceId);
   }
 
   async #findDevice(userId: UserId, id: string): Promise<DeviceRow | undefined> {

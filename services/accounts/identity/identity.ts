@@ -195,7 +195,7 @@ export class Identity {
     this.#actions = new AccountAudit({ audit: options.audit, accounts: stores.accounts, clock });
     this.signingKeys = made.keys;
     this.#sessions = this.#createSessions(made.keys);
-    this.#devices = new Devices(stores.devices, this.#sessions, clock);
+    this.#devices = new Devices(stores, this.#sessions, clock);
     // 2FA failures are counted separately, and a password reset does not clear them.
     const factorThrottle = new LoginThrottle(clock, settings);
     this.#tools = createSignInTools({ ...options, throttle: factorThrottle, rules: settings });

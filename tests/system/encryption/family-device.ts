@@ -18,7 +18,7 @@ export const PASSWORD = 'correct horse battery';
 
 export class FamilyDevice {
   readonly name: string;
-  readonly auth: Auth;
+  auth: Auth;
   client!: Client;
   e2ee!: EndToEnd;
   userId = '';
@@ -50,6 +50,18 @@ export class FamilyDevice {
     await this.e2ee.keyHolders('current');
     await this.waitForPhase(phase);
     return this;
+  }
+
+  /** Like a page that is loaded after its session has ended, the device keeps its keys but gets a new ID. */
+  async signInWithNewId(): Promise<void> {
+    await this.client.stop();
+    await this.auth.signOut();
+    this.auth = createAuth({ url: this.#url, device: { name: this.name } });
+    await this.start('logIn', 'ready');
+  }
+
+  async getId(): Promise<string> {
+    return (await this.client.devices.sessions()).find(({ current }) => current)?.deviceId ?? '';
   }
 
   waitForPhase(phase: string): Promise<unknown> {

@@ -237,6 +237,23 @@ describe('a family that loses devices', () => {
     await family.see(laptop, family.history);
   });
 
+  it('sends no new keys to the former IDs of a removed device, and keeps a device whose former ID is removed', async () => {
+    const family = new Family();
+    const phone = await family.start();
+    const [stolen, tablet] = [await family.link('stolen', phone), await family.link('pad', phone)];
+    const outdated = await tablet.getId();
+    for (const device of [stolen, stolen, tablet]) await device.signInWithNewId();
+    const removed = [await stolen.getId(), outdated];
+    for (const id of removed) await phone.client.devices.remove(id);
+    await phone.e2ee.changeKeys(removed);
+    assert.deepEqual(
+      (await phone.e2ee.keyHolders()).toSorted(),
+      [await phone.getId(), await tablet.getId()].toSorted(),
+    );
+    await family.write(phone, 'after the theft');
+    await family.see(tablet, family.history);
+  });
+
   it('locks a running device whose keys were reset, instead of letting it take over a new group', async () => {
     const family = new Family();
     const phone = await family.start();
