@@ -113,14 +113,17 @@ export function Devices() {
 /** Only a linked device shows the list, so the removal cannot lose the history at once. */
 function RemovalWarning({ deviceId, onLeave }: { deviceId: string; onLeave: () => void }) {
   const navigation = useRoutes();
-  if (assessHistoryRisk([deviceId], useKeySituation(useEndToEnd())) === 'none') return null;
+  const risk = assessHistoryRisk([deviceId], useKeySituation(useEndToEnd()));
+  if (risk === 'none') return null;
   const createKey = (): void => {
     onLeave();
     navigation.push('encryption', { step: 'recovery' });
   };
   return (
     <>
-      <ErrorText text={strings.removalLeavesThis} />
+      <ErrorText
+        text={risk === 'legacy-key' ? strings.recoveryLegacy : strings.removalLeavesThis}
+      />
       <Button label={strings.makeRecoveryCode} kind="primary" onPress={createKey} />
     </>
   );

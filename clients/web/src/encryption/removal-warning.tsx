@@ -5,13 +5,14 @@ import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryp
 import { strings } from '../i18n/strings.ts';
 
 export function describeRemovalRisk(risk: HistoryRisk): string {
+  if (risk === 'legacy-key') return strings.recoveryLegacy;
   return risk === 'only-here' ? strings.removalLeavesThis : strings.removalNeedsDevice;
 }
 
 /** A locked device cannot create a recovery key. */
 export function ProtectHistoryButton({ risk }: { risk: HistoryRisk }): ReactNode {
   const show = useEncryptionSheet();
-  const hasKeys = risk === 'only-here';
+  const hasKeys = risk === 'only-here' || risk === 'legacy-key';
   return (
     <button
       type="button"
