@@ -2,7 +2,13 @@
 // @no-rerun
 /** A family loses devices in every order. Each step compares what the screens promise with what the user can later read. */
 import assert from 'node:assert/strict';
-import { findLockedRecipients, type HistoryRisk, rotateKeys } from '@parley/sdk/internal';
+import { followedThreads, openNotifications, openThread } from '@parley/sdk';
+import {
+  findLockedRecipients,
+  type HistoryRisk,
+  rotateKeys,
+  unreadReplies,
+} from '@parley/sdk/internal';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
@@ -286,6 +292,38 @@ describe('a family that loses devices', () => {
     await waitFor(() => timeline.get().loading === undefined, 'the jump');
     await timeline.more('newer');
     assert.deepEqual(laptop.readLines(timeline), ['[reset]', 'new']);
+  });
+
+  it('counts no unread reply in a thread that a reset has hidden', async () => {
+    const family = new Family();
+    const phone = await family.start();
+    const [id = ''] = family.chats;
+    const root = await phone.client.conversation(id).send({ text: { body: 'root' } }).accepted;
+    await phone.client.stop();
+    const thread = openThread(family.mum.client.conversation(id), root.sequence);
+    const reply = thread.send({ text: { body: 'lost' } });
+    await reply.accepted;
+    const { client, e2ee } = await family.signIn('laptop');
+    const [replies, notifications] = [unreadReplies(client), openNotifications(client)];
+    const stops = [replies, notifications.activity].map((each) => each.subscribe(() => undefined));
+    const count = (): number[] => [
+      replies.get().length,
+      followedThreads(client).get().unreadThreads,
+      notifications.activity.get().items.filter(({ isUnread }) => isUnread).length,
+    ];
+    const expectUnread = (wanted: number): Promise<unknown> =>
+      waitFor(
+        () => count().every((each) => each === wanted),
+        () => `${wanted} unread in the list, Threads and Activity, not ${count().join()}`,
+      );
+    await expectUnread(1);
+    await e2ee.beginAnew();
+    await expectUnread(0);
+    await waitFor(() => 'undecrypted' in reply.state.get(), 'the warning to the sender');
+    await thread.send({ text: { body: 'readable' } }).accepted;
+    await expectUnread(1);
+    for (const stop of stops) stop();
+    notifications.close();
   });
 
   it('never reports a complete search while a recovered device is still decrypting', async () => {

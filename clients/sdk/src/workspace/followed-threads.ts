@@ -9,6 +9,7 @@ import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
 import { reportsChanges } from './account-summary.ts';
+import { markThreadRead } from './threads.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
 import { callServer } from '../protocol/server-calls.ts';
 
@@ -123,6 +124,8 @@ class FollowedList implements FollowedThreads {
       client.on('changed', ({ conversationId }) => {
         this.#mayHaveChanged = true;
         this.#refreshIfVisibilityChanged(conversationId);
+        for (const thread of this.get().threads ?? [])
+          if (thread.conversationId === conversationId) void this.#markReadIfLost(thread, false);
       }),
     ];
     onConnection();
@@ -182,12 +185,35 @@ class FollowedList implements FollowedThreads {
     }
     const listed = [...threads.values()];
     await Promise.all(listed.map((thread) => this.#updateCachedRoot(thread)));
+    for (const thread of listed) void this.#markReadIfLost(thread, true);
     const marked = listed.map((thread) => this.#withMark(thread));
     return {
       threads: marked,
       unreadThreads: (page.unreadThreads ?? 0) + countUnread(marked) - countUnread(listed),
       hasMore: Boolean(page.nextPageToken),
     };
+  }
+
+  /**
+   * After a key reset, the line that replaces unreadable messages hides the thread, so the user cannot open it there. The
+   * marker first reports the replies to their senders. A fetch emits `changed`, so that event must not fetch again.
+   */
+  async #markReadIfLost(
+    { conversationId: id, root, lastReply = root, summary }: FollowedThread,
+    mayFetch: boolean,
+  ): Promise<void> {
+    const conversation = this.#client.conversation(id) as LiveConversation;
+    if (!summary.unreadCount || !conversation.info.get().encrypted) return;
+    const { history } = conversation.context;
+    const isLost = async (from: Sequence): Promise<boolean> => {
+      const message = mayFetch
+        ? await history.readMessage(id, from)
+        : (await history.readMessages(id, { from, through: from, limit: 1, isNewest: true }))[0];
+      return message?.content?.sealed?.lost === 'reset';
+    };
+    // After a failure, the next change or load checks again.
+    const lost = await Promise.all([root, lastReply].map(isLost)).catch(() => [false]);
+    if (lost.every(Boolean)) markThreadRead(conversation, root, summary);
   }
 
   #withMark(thread: FollowedThread): FollowedThread {
