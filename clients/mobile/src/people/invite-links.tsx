@@ -27,7 +27,8 @@ export function InviteLinks({
   const { encrypted } = useInfo(conversation);
   const navigation = useRoutes();
   const isAdmin = useMe().role === 'admin';
-  const canCreateAccounts = useServerInfo()?.policy.mode === 'invite' && isAdmin;
+  const policy = useServerInfo()?.policy;
+  const canCreateAccounts = policy?.mode === 'invite' && policy.hasGroupLinks && isAdmin;
   const inviteNewPeople = (): void => {
     onClose();
     navigation.navigate('invitePeople', { conversationId });

@@ -38,7 +38,8 @@ export function InvitePeopleScreen({ navigation, route }: ScreenProps<'invitePeo
   const server = useRequest(useCallback(() => fetchServer(url), [url]));
   const client = useClient();
   const familyGroup = useFamilyGroup();
-  const group = route.params ? client.conversation(route.params.conversationId) : familyGroup;
+  const wanted = route.params ? client.conversation(route.params.conversationId) : familyGroup;
+  const group = server.value?.policy.hasGroupLinks ? wanted : undefined;
   const needsHttps = useEncryptsByDefault() || group?.info.get().encrypted === true;
   const policy = server.value?.policy.mode;
   // Joining a group needs an invitation, even if anyone can sign up.
