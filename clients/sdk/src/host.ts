@@ -24,7 +24,8 @@ export interface HostPort {
   isHidden?(): boolean;
   /**
    * Requests persistent storage, so that the platform keeps the data when the device runs low on space. Called on the
-   * first send after each startup, so that the user is not prompted until there is data worth keeping.
+   * first send and the first decryption after each startup, so that the user is not prompted until there is data worth
+   * keeping.
    */
   keepStorage?(): void;
   /** Used to check for an erasure after a session has ended. Without it, an erased account keeps its drafts, outbox and keys. */

@@ -57,6 +57,8 @@ export class E2eeDevice {
   /** The device is offline until this simulation step. */
   awayUntil = 0;
   monotonicMs = 0;
+  /** How often the device has requested persistent storage. */
+  storageRequests = 0;
   /** How far the device's clock is ahead of the server's. */
   clockErrorMs = 0;
   /** Called before the server handles a request. Return a promise to delay the request. */
@@ -282,6 +284,7 @@ export class E2eeDevice {
     return {
       nowMs: () => this.parts.server.nowMs + this.clockErrorMs,
       monotonicMs: () => this.monotonicMs,
+      keepStorage: () => void this.storageRequests++,
       after: (ms, fn) => {
         let isWanted = ms < LONG_MS;
         if (isWanted) void this.#turn().then(() => (isWanted ? fn() : undefined));

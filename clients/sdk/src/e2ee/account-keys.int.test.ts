@@ -93,3 +93,16 @@ describe('the signed vault entry of a device', () => {
     assert.deepEqual(vault.get('device/a1')?.sealed, own.sealed);
   });
 });
+
+describe('a device that only reads', () => {
+  it('requests persistent storage once its keys protect a message', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    const bo = await fixture.startReadyDevice(BO, 'b1');
+    assert.equal(ana.storageRequests, 0);
+    await bo.write(DM, 'Hello');
+    const locked = await fixture.startDevice(ANA, 'a2');
+    for (const device of [ana, ana, locked]) await readTexts(device);
+    assert.deepEqual([ana.storageRequests, locked.storageRequests], [1, 0]);
+  });
+});

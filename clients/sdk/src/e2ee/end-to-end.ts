@@ -107,6 +107,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   #opened: CryptoContext | undefined;
   /** True if this device has been approved since it last tried to decrypt its rows. */
   #isApproved = false;
+  #keepsStorage = false;
   #checkAtMs = Infinity;
   #cancelCheck: () => void = () => undefined;
   #stopped = new AbortController();
@@ -175,6 +176,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     const bodies = await Promise.all(
       rows.map((row, i) => decryptRow(row, secrets.get(commits[i] ?? 0), sources)),
     );
+    if (!this.#keepsStorage && own !== undefined && rows.length > 0) {
+      this.#keepsStorage = true;
+      sources.client.host.keepStorage?.();
+    }
     if (opened.account.renewal.isEnabled)
       this.#runDetached(() => opened.forward.secrets.recordRows(id, rows, bodies));
     const failed = rows.filter(
