@@ -38,6 +38,13 @@ describe('unreadable rows', () => {
     );
   });
 
+  it('merge across a timer notice, which stays, but not across a change of keys', () => {
+    const notice = { is: 'service', key: 'notice', sequence: 6, timeMs: 0 } as const;
+    const around = (row: Row): Row[] => [HOLE, waiting(5, 'reset'), row, waiting(7, 'reset')];
+    assert.equal(getKeys(around({ ...notice, timer: { by: 'bo', durationMs: 1 } })), 'notice k7');
+    assert.equal(getKeys(around({ ...notice, secured: { changed: ['bo'] } })), 'hole k5 notice k7');
+  });
+
   it('hide the hole above them, unless it may contain readable messages', () => {
     const reset = [HOLE, waiting(5, 'reset'), waiting(6, 'reset')];
     assert.equal(getKeys(reset), 'k6');

@@ -14,7 +14,7 @@ export interface Unreadable {
   readonly isReported: boolean;
 }
 
-/** Returns `rows` itself if it has no unreadable messages. */
+/** Returns `rows` itself if it has no unreadable messages. Notices inside a run appear above its row. */
 export function collapseUnreadable(
   rows: readonly Row[],
   plaintextThrough: number | undefined,
@@ -22,16 +22,19 @@ export function collapseUnreadable(
   if (!rows.some(({ is }) => is === 'waiting')) return rows;
   const shown: (Row | UnreadableRun)[] = [];
   for (const row of rows) {
-    const at = shown.findLastIndex((each) => each.is !== 'message' || !each.deleted);
+    const at = shown.findLastIndex(endsRun);
     const before: Row | UnreadableRun | undefined = shown[at];
     if (row.is === 'waiting' && before?.is === 'waiting' && before.lost === row.lost) {
-      shown.length = at;
-      shown.push({ ...row, from: getFirst(before) });
+      const notices = shown.splice(at).filter(({ is }) => is === 'service');
+      shown.push(...notices, { ...row, from: getFirst(before) });
     } else shown.push(row);
   }
   // Do not offer to load more of the same. The timeline applies the same rule.
   const [top, next] = shown;
-  const isAllAbove = next?.is === 'waiting' && 'from' in next && next.lost !== 'no-key';
+  const run = shown.find((each): each is UnreadableRun => each.is === 'waiting');
+  const isAtTop =
+    next !== undefined && next.is !== 'hole' && (run?.from ?? Infinity) <= (next.sequence ?? 0);
+  const isAllAbove = isAtTop && run?.lost !== 'no-key';
   return top?.is === 'hole' && isAllAbove && !plaintextThrough ? shown.slice(1) : shown;
 }
 
@@ -48,6 +51,12 @@ export function explainUnreadable(
         userId === reader.me && from <= row.sequence && first <= through,
     ),
   };
+}
+
+/** A change of keys separates messages that different people could read, so its notice keeps its place. */
+function endsRun(row: Row): boolean {
+  if (row.is === 'service') return row.secured !== undefined;
+  return row.is !== 'message' || !row.deleted;
 }
 
 function getFirst(row: UnreadableRun): number {
