@@ -72,8 +72,6 @@ import {
   loadMailer,
   loadOidcProvider,
 } from '../../services/accounts/access/sign-in-adapters.ts';
-import type { InviteAuthority } from '../../platform/broker-client/routine-runner.ts';
-import { isServerAdmin } from '../../services/team/channels/channel-authority.ts';
 import { queryGroupInviteState } from './group-invite-state.ts';
 import { readNodeShare } from '../../platform/config/node-share.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
@@ -182,11 +180,6 @@ export async function startAccounts(
     const mailer = await loadMailer(config, log);
     const provider = await loadOidcProvider(config, log, options.clock);
     const syncGroups = createGroupSync(config, userGroups, groups);
-    const invites: InviteAuthority = {
-      getAccountState: (userId) => identity.getAccountState(userId),
-      isSignupLinkRevoked: (groupCode) => identity.isSignupLinkRevoked(groupCode),
-      isServerAdmin: (userId) => isServerAdmin(opened.database, userId),
-    };
     const identity = await Identity.open({
       ...{ ...options, stores, passwords, settings: identitySlice(config), mailer, provider },
       hasLongSessions: await prepareLongSessions(opened.database, options.origins),
@@ -194,7 +187,7 @@ export async function startAccounts(
       appJwts: createJwtVerifiers(options, stopping.signal),
       supportsProviderLocks: () => options.areNodesUpgraded(FEATURE_LEVEL.providerChecks),
       supportsAppUsers: () => options.areNodesUpgraded(FEATURE_LEVEL.hardening),
-      getGroupInviteState: (code) => queryGroupInviteState(options, invites, code),
+      getGroupInviteState: (code) => queryGroupInviteState(options, identity, opened, code),
       syncGroups,
     });
     const checked = { stores, syncGroups, accounts: identity.providerAccounts };

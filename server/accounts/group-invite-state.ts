@@ -6,6 +6,8 @@ import { ParleyError } from '../../core/errors.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { type InviteAuthority, runRoutine } from '../../platform/broker-client/routine-runner.ts';
 import type { InviteState } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
+import type { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { isServerAdmin } from '../../services/team/channels/channel-authority.ts';
 
 interface GroupInviteSource {
   readonly chats: () => Stores | undefined;
@@ -14,12 +16,18 @@ interface GroupInviteSource {
 
 export async function queryGroupInviteState(
   { chats, clock }: GroupInviteSource,
-  invites: InviteAuthority,
+  identity: Omit<InviteAuthority, 'isServerAdmin'>,
+  { database }: Pick<PgStores, 'database'>,
   code: string,
 ): Promise<InviteState> {
   const stores = chats();
   if (stores === undefined)
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
+  const invites: InviteAuthority = {
+    getAccountState: (userId) => identity.getAccountState(userId),
+    isSignupLinkRevoked: (groupCode) => identity.isSignupLinkRevoked(groupCode),
+    isServerAdmin: (userId) => isServerAdmin(database, userId),
+  };
   const broker = new BrokerClient(stores);
   return runRoutine(checkGroupInvite(code, clock.nowMs()), { broker, invites });
 }
