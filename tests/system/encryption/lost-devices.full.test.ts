@@ -205,7 +205,7 @@ describe('a family that loses devices', () => {
 
   for (const first of [...FATES, 'removed'] as const)
     for (const hasKey of [false, true])
-      it(`is told the truth if one is ${first} and then the other is lost, ${hasKey ? 'with' : 'without'} a recovery key`, async () => {
+      it(`gets accurate warnings if one is ${first} and then the other is lost, ${hasKey ? 'with' : 'without'} a recovery key`, async () => {
         await Promise.all(
           FATES.flatMap((second) =>
             [true, false].map((isPhoneFirst) =>

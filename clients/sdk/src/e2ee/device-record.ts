@@ -1,4 +1,4 @@
-/** What a device stores about its own keys and those of its account. */
+/** The locally stored record of the device and account keys. */
 import type { DeviceKey, Secrets } from './device-keys.ts';
 import type { RenewalRecord } from './handover-keys.ts';
 import type { PackageBatch } from './own-packages.ts';

@@ -1,4 +1,4 @@
-/** Who can invite people to the server, and the links that they share. */
+/** Permissions and links for server invitations. */
 import { useEffect, useState } from 'react';
 import type { Auth } from '../../auth.ts';
 import type { User } from '../../index.ts';
