@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import {
   parseAcceptanceCases,
   findCitations,
+  findRequirementProblems,
   parseConformanceCases,
   shouldScan,
   parseRequirements,
   parseSdkInvariants,
+  REQUIREMENT_PAGES,
 } from './citations.ts';
+
+const ROOT = new URL('..', import.meta.url);
 
 function listCitations(path: string, text: string): string[] {
   return findCitations(path, text).map(({ what, title }) => `${what} | ${title}`);
@@ -92,10 +97,13 @@ describe('citations', () => {
   });
 
   it('rows and cases are read from the documents, and prose about them is not', () => {
-    assert.deepEqual(parseRequirements('# x\n- R001 Send. S1\n  R002 no\n- C1 no\n- R003 Keep.'), [
-      { row: 'R001', text: 'Send. S1' },
-      { row: 'R003', text: 'Keep.' },
-    ]);
+    assert.deepEqual(
+      parseRequirements('R002 no\n| ID | Text |\n| R001 | Send. | Met | None |\n| R003 | Keep. |'),
+      [
+        { row: 'R001', text: 'Send.', status: 'Met', tests: 'None' },
+        { row: 'R003', text: 'Keep.', status: '', tests: '' },
+      ],
+    );
     assert.deepEqual(
       parseConformanceCases(
         '1 prose\ntext\n```\n1 both first -> one order\n2 again, the same\n```\n3 x',
@@ -109,6 +117,45 @@ describe('citations', () => {
     assert.deepEqual(
       [...parseSdkInvariants(client), ...parseAcceptanceCases(client)].map(({ row }) => row),
       ['S1', 'S12', 'web case 1', 'web case 2'],
+    );
+  });
+});
+
+describe('the requirements', () => {
+  it('each have a status and name tests that exist', () => {
+    const pages = REQUIREMENT_PAGES.map((page) => readFileSync(new URL(page, ROOT), 'utf8'));
+    const requirements = pages.flatMap(parseRequirements);
+    assert.ok(requirements.length > 150, `found only ${requirements.length} requirements`);
+    assert.doesNotMatch(pages.join('\n'), /^[-*] R\d{3}/m, 'a requirement is outside the tables');
+    assert.deepEqual(
+      findRequirementProblems(requirements, (path) => existsSync(new URL(path, ROOT))),
+      [],
+    );
+  });
+
+  it('are reported if a status, size or test is missing, or an ID repeats', () => {
+    const test = '[a](../../a.test.ts)';
+    const page = [
+      `| R001 | Text. | Met | ${test} |`,
+      '| R002 | Text. | **Unmet**. Reason. | None |',
+      `| R003 | Text. | **Measured** with 10 users. | ${test} |`,
+      `| R004 | Text. | | ${test} |`,
+      `| R005 | Text. | **Measured** | ${test} |`,
+      '| R006 | Text. | Met | None |',
+      `| R007 | Text. | Met | ${test}, [gone](../../gone.test.ts) |`,
+      '| R008 | Text. | Met | [a](../../a.ts) |',
+      `| R001 | Text. | Met | ${test} |`,
+    ].join('\n');
+    assert.deepEqual(
+      findRequirementProblems(parseRequirements(page), (path) => path.startsWith('a.')),
+      [
+        'R004 needs the status Met, Measured, Modeled or Unmet',
+        'R005 needs a size, as in "Measured with 100 users"',
+        'R006 needs a link to a test, or "None" if it is unmet',
+        'R007 names gone.test.ts, which does not exist',
+        'R008 names a.ts, which is not a test or benchmark',
+        'R001 is listed twice',
+      ],
     );
   });
 });

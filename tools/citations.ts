@@ -4,6 +4,7 @@
  * cases (`web case 5`, or `case 5` in a browser test) and the SDK's invariants (`S4`). tools/rows.ts lists the
  * documents that define them. A citation can appear in a test's title or in a comment above the test.
  */
+import { posix } from 'node:path';
 
 interface Citation {
   /** `R016`, `case 17`, `web case 5` or `S4`. */
@@ -16,6 +17,18 @@ export interface RequirementRow {
   readonly row: string;
   readonly text: string;
 }
+
+/** A row of the requirement tables. */
+interface Requirement extends RequirementRow {
+  readonly status: string;
+  /** The cell that links to the row's tests. */
+  readonly tests: string;
+}
+
+export const REQUIREMENT_PAGES = [
+  'docs/contribute/requirements.md',
+  'docs/contribute/server-requirements.md',
+];
 
 const RANGE_MAX = 100;
 const CASES = /\b(web\s+)?[Cc]ases?\s+(\d+(?:\s*(?:,|and|–|-)\s*\d+)*)/g;
@@ -57,12 +70,40 @@ export function findCitations(path: string, text: string): readonly Citation[] {
   return [...once.values()];
 }
 
-/** Returns the number and text of each requirement (`- R001 text`), in order. */
-export function parseRequirements(document: string): readonly RequirementRow[] {
-  return [...document.matchAll(/^- (R\d{3}) (.+)$/gm)].map(([, row = '', text = '']) => ({
-    row,
-    text,
-  }));
+/** Returns each requirement (`| R001 | text | status | tests |`), in order. A missing cell is empty. */
+export function parseRequirements(document: string): readonly Requirement[] {
+  return [...document.matchAll(/^\| *(R\d{3}\b.*)$/gm)].map(([, line = '']) => {
+    const [row = '', text = '', status = '', tests = ''] = line
+      .split('|')
+      .map((cell) => cell.trim());
+    return { row, text, status, tests };
+  });
+}
+
+/** Reports each requirement that repeats an ID, lacks a status, or has no existing test for its status. */
+export function findRequirementProblems(
+  requirements: readonly Requirement[],
+  exists: (path: string) => boolean,
+): string[] {
+  return requirements.flatMap(({ row, status, tests }, index) => {
+    const problems: string[] = [];
+    const [, kind] = /^\**(Met|Measured|Modeled|Unmet)\b/.exec(status) ?? [];
+    const paths = [...tests.matchAll(/\]\(([^)]+)\)/g)].map(([, link = '']) =>
+      posix.join('docs/contribute', link),
+    );
+    if (requirements.findIndex((other) => other.row === row) < index)
+      problems.push('is listed twice');
+    if (kind === undefined) problems.push('needs the status Met, Measured, Modeled or Unmet');
+    if (kind === 'Measured' && !/\bwith \S/.test(status))
+      problems.push('needs a size, as in "Measured with 100 users"');
+    if (paths.length === 0 && !(kind === 'Unmet' && tests === 'None'))
+      problems.push('needs a link to a test, or "None" if it is unmet');
+    for (const path of paths) {
+      if (!exists(path)) problems.push(`names ${path}, which does not exist`);
+      else if (!shouldScan(path)) problems.push(`names ${path}, which is not a test or benchmark`);
+    }
+    return problems.map((problem) => `${row} ${problem}`);
+  });
 }
 
 /** Returns the conformance cases (`17 given, when -> then`, in the document's first code fence), in order. */

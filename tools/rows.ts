@@ -13,6 +13,7 @@ import {
   shouldScan,
   parseRequirements,
   parseSdkInvariants,
+  REQUIREMENT_PAGES,
 } from './citations.ts';
 import type { RequirementRow } from './citations.ts';
 
@@ -81,9 +82,7 @@ function main(): void {
   const lists = [
     {
       heading: 'Requirements',
-      rows: ['requirements.md', 'server-requirements.md'].flatMap((page) =>
-        parseRequirements(readSource(`docs/contribute/${page}`)),
-      ),
+      rows: REQUIREMENT_PAGES.flatMap((page) => parseRequirements(readSource(page))),
     },
     {
       heading: 'Conformance',

@@ -97,6 +97,24 @@ describe('plain API (case 55)', () => {
     assert.equal((await fixture.request('POST /media', empty)).json['reason'], 'BAD_FIELD');
   });
 
+  it('R158: lists a user’s files with the documented columns', async () => {
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const mediaId = (await uploadForm(ann, 'a.txt')).json['media_id'];
+    const [row] = getRows((await fixture.request('GET /media', ann)).json, 'media');
+    assert.deepEqual(Object.keys(row ?? {}), [
+      'media_id',
+      'uploader_id',
+      'media_type',
+      'media_url',
+      'message_id',
+      'created_at',
+    ]);
+    assert.deepEqual(
+      [row?.['media_id'], row?.['media_url']],
+      [mediaId, `/media/${String(mediaId)}`],
+    );
+  });
+
   it('rejects a form with two files instead of dropping the second', async () => {
     const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { status, json } = await uploadForm(ann, 'a.txt', 'b.txt');
