@@ -1,48 +1,29 @@
 /** `npm run bench -- <scenario> [options]` runs a benchmark. It starts its own server unless a URL is given. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { compareInSlices, compareWholeRuns, type AgainstOptions } from './compare/against.ts';
 import { withLaunch } from '../tests/harness/checkout.ts';
-import { runAgent } from './scenarios/agent.ts';
-import { runAnswers } from './scenarios/answers.ts';
-import { runBatchSend } from './scenarios/batch-send.ts';
 import { runClone } from './scenarios/clone.ts';
 import { runClusterLoops } from './scenarios/cluster-loops.ts';
-import { runDecodeBudget } from './scenarios/decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './load/fleet.ts';
-import { runFailingRecipients } from './scenarios/failing-recipients.ts';
-import { runFullDisk } from './scenarios/full-disk.ts';
-import { DEFAULT_RATE_SETTINGS } from './scenarios/heavy-account.ts';
-import { HEAVY_CALLS } from './scenarios/heavy-calls.ts';
-import { HEAVY_REQUESTS } from './scenarios/heavy-requests.ts';
-import { runImportGrowth, runImportJob } from './scenarios/import-job.ts';
+import { runImportJob } from './scenarios/import-job.ts';
 import { checkLibrary, LIBRARIES, withLibrary } from './load/libraries.ts';
 import { countDiskFlushes, readSocketLimits } from '../tests/harness/machine.ts';
 import { K6_SCRIPTS, runK6 } from './scenarios/k6-scripts.ts';
 import { computeMedians } from './compare/medians.ts';
 import { checkConnections } from './scenarios/node-share-connections.ts';
 import { runNodeShare, type NodeShareOptions } from './scenarios/node-share.ts';
-import { ONLINE_SETTINGS } from './scenarios/online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { getNatsVersion } from './load/nats-server.ts';
 import {
   runAvailability,
-  runBackupScale,
-  runEncryptedJoin,
-  runFastUploads,
-  runLogEntries,
-  runPhoneMemory,
   runPrimaryLoad,
-  runMigration,
   runRegions,
-  runSlowUploads,
   type AvailabilityOptions,
 } from './scenarios/test-programs.ts';
 import { NATS_SETUPS } from './load/nats-setups.ts';
 import { finishProfiles, prepareProfiles, setRecording } from './load/profiles.ts';
-import { runPushRequests } from './scenarios/push-requests.ts';
 import { SCENARIOS, SEND_LOADS, type SendLoadName } from './scenarios/scenarios.ts';
 import { SLICE_SECONDS } from './compare/slices.ts';
 import { waitForBalance, startCluster } from './load/local-cluster.ts';
@@ -64,37 +45,31 @@ const SLICED_WARM = 15;
  * several minutes.
  */
 const RATE_SECONDS = 120;
-const HEAVY_SECONDS = 60;
 const TEAM_RATE = 50;
-const PUSH_RATE = 500;
-/** Version 0.4.0 merges unread counts every two minutes, so a comparison with it includes one merge. */
-const PUSH_SECONDS = 120;
-const PUSH_WARM = 10;
-/** `batch-send` alternates with the server of `--against` by itself. */
-const ALL_SCENARIOS: typeof SCENARIOS = {
-  ...SCENARIOS,
-  agent: runAgent,
-  answers: runAnswers,
-  'batch-send': runBatchSend,
+/** These scenarios start their own servers, or need none. */
+const STANDALONE: Readonly<Record<string, (options: RunOptions) => Promise<Report>>> = {
+  sustained: (options) =>
+    withLaunch(options.checkout === undefined ? {} : { root: options.checkout }, () =>
+      runSustained(options),
+    ),
+  versus: runVersus,
+  clone: runClone,
+  'import-job': runImportJob,
+  regions: runRegions,
+  'node-share': (options) => {
+    const problem = checkConnections(options.connections);
+    return problem === undefined ? runNodeShare(options) : program.error(problem);
+  },
+  'primary-load': runPrimaryLoad,
+  'cluster-loops': runClusterLoops,
 };
 const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
-  agent: { conversations: 200, seconds: 60 },
-  answers: { conversations: 100 },
   rate: { seconds: RATE_SECONDS },
-  'heavy-account': { seconds: HEAVY_SECONDS },
-  'heavy-application': { seconds: HEAVY_SECONDS },
-  push: { rate: PUSH_RATE, seconds: PUSH_SECONDS, warm: PUSH_WARM },
   'push-rows': { rate: TEAM_RATE },
-  'failing-recipients': { devices: 100, rate: 25, turns: 4 },
   team: { rate: TEAM_RATE },
-  'conversation-query': { conversations: 100_000, seconds: 30 },
-  'channel-search': { messages: 1_000_000, channels: 500 },
-  'live-search': { rate: 100, channels: 500, seconds: 120 },
+  'channel-search': { messages: 1_000_000 },
   'node-share': { connections: 35_000, rate: 500, warm: 10, turns: 3 },
-  'fast-uploads': { turns: SLICED_TURNS },
   'import-job': { messages: 200_000 },
-  'import-growth': { messages: 200_000 },
-  'idle-applications': { warm: 45, seconds: 60 },
 };
 
 function print(line: string): void {
@@ -108,12 +83,9 @@ type RunOptions = NodeShareOptions &
   AgainstOptions & {
     readonly runs: number;
     readonly profile?: string;
-    readonly logUrl?: string;
   };
 
 async function run(name: string, options: RunOptions): Promise<void> {
-  if (options.logUrl !== undefined && options.runs > 1)
-    program.error('--log-url holds the logs of one server: use a separate location for each run');
   const flags = options.profile === undefined ? [] : [prepareProfiles(options.profile)];
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
@@ -127,12 +99,9 @@ async function run(name: string, options: RunOptions): Promise<void> {
   }
   const report = computeMedians(reports) as Report;
   printFields(report);
-  // The URL may contain a password.
-  const { logUrl, ...shown } = options;
-  const durability =
-    logUrl === undefined ? 'synced before commit' : `as ${logUrl.split(':')[0]} is set up`;
+  const durability = options.centrifugo ? 'none' : 'synced before commit';
   const terms = { durability, tls: options.tls, replicas: options.nodes };
-  print(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
+  print(JSON.stringify({ scenario: name, ...terms, options, ...report }));
 }
 
 /** Gives each confidence interval its own line. */
@@ -144,8 +113,8 @@ function printFields(report: Report, prefix = ''): void {
   }
 }
 
-function isSendLoad(name: string, options: RunOptions): name is SendLoadName {
-  return Object.hasOwn(SEND_LOADS, name) && options.application !== true;
+function isSendLoad(name: string): name is SendLoadName {
+  return Object.hasOwn(SEND_LOADS, name);
 }
 
 function hasOtherSide({ against, againstLibrary }: RunOptions): boolean {
@@ -153,9 +122,8 @@ function hasOtherSide({ against, againstLibrary }: RunOptions): boolean {
 }
 
 function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
-  if (!hasOtherSide(options) || ['batch-send', 'push-requests', 'fast-uploads'].includes(name))
-    return runOnce(name, options);
-  if (options.slices && isSendLoad(name, options)) return compareInSlices(name, options);
+  if (!hasOtherSide(options)) return runOnce(name, options);
+  if (options.slices && isSendLoad(name)) return compareInSlices(name, options);
   return compareWholeRuns(() => runOnce(name, options), options, turn);
 }
 
@@ -165,7 +133,7 @@ function addProfiling(name: string, scenario: Scenario, options: RunOptions): Sc
   if (profile === undefined) return scenario;
   const onRunning = (isRunning: boolean): void => setRecording(profile, isRunning);
   const record = async (server: ServerUnderLoad): Promise<Report> => {
-    if (!isSendLoad(name, options)) {
+    if (!isSendLoad(name)) {
       onRunning(true);
       return scenario(server, options);
     }
@@ -201,76 +169,30 @@ async function runScenario(
 }
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
-  if (name === 'decode-budget') return runDecodeBudget(options);
-  if (name === 'sustained')
-    return withLaunch(options.checkout === undefined ? {} : { root: options.checkout }, () =>
-      runSustained(options),
-    );
-  if (name === 'push-requests') return runPushRequests(options);
-  if (name === 'cluster-loops') return runClusterLoops();
-  if (name === 'log-entries') return runLogEntries();
-  if (name === 'phone-memory') return runPhoneMemory();
-  if (name === 'encrypted-join') return runEncryptedJoin(options);
-  if (name === 'clone') return runClone();
-  if (name === 'full-disk') return runFullDisk(options);
-  // These scenarios start several servers in sequence.
-  if (name === 'versus') return runVersus(options);
-  if (name === 'backup-scale') return runBackupScale(options);
-  if (name === 'failing-recipients') return runFailingRecipients(options);
-  if (name === 'migrate') return runMigration(options);
-  if (name === 'slow-uploads') return runSlowUploads();
-  if (name === 'fast-uploads') return runFastUploads(options);
-  if (name === 'import-job') return runImportJob(options);
-  if (name === 'import-growth') return runImportGrowth(options);
-  if (name === 'node-share') {
-    const problem = checkConnections(options.connections);
-    return problem === undefined ? runNodeShare(options) : program.error(problem);
-  }
-  if (name === 'regions') return runRegions(options);
-  if (name === 'primary-load') return runPrimaryLoad(options);
-  const scenario = ALL_SCENARIOS[name];
+  const standalone = STANDALONE[name];
+  if (standalone !== undefined) return standalone(options);
+  const scenario = SCENARIOS[name];
   if (scenario === undefined) program.error(`unknown scenario ${name}: --help lists the scenarios`);
-  // When logs are stored in an external engine, their snapshots are written to media storage, which all nodes share.
-  const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
-  const { logUrl } = options;
-  const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
-  // A real first start has no compile cache.
-  const cache = name === 'start' ? { NODE_COMPILE_CACHE: join(mediaDir, 'compiled') } : {};
-  let server: ServerUnderLoad | undefined;
+  const server = await prepareServer(name, options);
   try {
-    server = await prepareServer(name, options, { ...engine, ...cache });
     return await runScenario(addProfiling(name, scenario, options), server, options);
   } finally {
-    await server?.stop();
-    rmSync(mediaDir, { recursive: true, force: true });
+    await server.stop();
   }
 }
 
-function prepareServer(
-  name: string,
-  { url, nodes, tls }: BenchOptions,
-  engine: Readonly<Record<string, string>>,
-): Promise<ServerUnderLoad> {
+function prepareServer(name: string, { url, nodes, tls }: BenchOptions): Promise<ServerUnderLoad> {
   if (url !== undefined) return attachServer(url);
   // With a single shard, there is only one leader.
-  if (name === 'failover') return startCluster({ ...engine, PARLEY_SHARDS: '1' });
+  if (name === 'failover') return startCluster({ PARLEY_SHARDS: '1' });
   // Leadership has to move anyway, so there is no need to wait until it is balanced.
-  if (name === 'resize') return startCluster(engine);
+  if (name === 'resize') return startCluster({});
   // The mock push service runs on this machine.
   const own = {
-    answers: { PARLEY_PUSH_PRIVATE: 'on' },
-    push: { PARLEY_PUSH_PRIVATE: 'on' },
     'push-rows': { PARLEY_PUSH_PRIVATE: 'on', PARLEY_RATE_LIMITS: 'off' },
     team: { PARLEY_PUSH_PRIVATE: 'on' },
-    'heavy-account': DEFAULT_RATE_SETTINGS,
-    'heavy-application': { PARLEY_PASSWORD_MEMORY_KIB: '19456' },
-    online: ONLINE_SETTINGS,
-    'conversation-query': { PARLEY_RATE_LIMITS: 'off' },
-    'idle-applications': { PARLEY_RATE_LIMITS: 'off', PARLEY_WEBHOOK_PRIVATE: 'on' },
-    'live-search': { PARLEY_RATE_LIMITS: 'off' },
-    'thread-open': { PARLEY_RATE_LIMITS: 'off' },
   };
-  const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? setUpTls() : {}) };
+  const settings = { ...own[name as keyof typeof own], ...(tls ? setUpTls() : {}) };
   return nodes === 1 ? startServer(settings) : startCluster(settings, nodes).then(waitForBalance);
 }
 
@@ -310,12 +232,9 @@ function checkComparison(name: string, options: RunOptions): void {
   if (name === 'versus') checkVersus(options);
   else if ((options.library?.length ?? 0) > 1)
     program.error('only versus takes several libraries: use --against-library');
-  if (
-    options.turns === 0 &&
-    (['versus', 'push-requests'].includes(name) || isSendLoad(name, options))
-  )
+  if (options.turns === 0 && (name === 'versus' || isSendLoad(name)))
     program.error('--turns must be at least 1');
-  if (options.profile !== undefined && name !== 'sustained' && !Object.hasOwn(ALL_SCENARIOS, name))
+  if (options.profile !== undefined && name !== 'sustained' && !Object.hasOwn(SCENARIOS, name))
     program.error(`${name} cannot be profiled: remove --profile`);
 }
 
@@ -341,7 +260,7 @@ function getDefaults(name: string, options: RunOptions, hasSeconds: boolean): Pa
       processes: 0,
       ...(options.restart !== undefined && { minutes: 0 }),
     };
-  const isCompared = name === 'versus' || (hasOtherSide(options) && isSendLoad(name, options));
+  const isCompared = name === 'versus' || (hasOtherSide(options) && isSendLoad(name));
   if (!isCompared || !options.slices) return SCENARIO_DEFAULTS[name] ?? {};
   const turns = hasSeconds ? Math.ceil(options.seconds / SLICE_SECONDS) || 1 : SLICED_TURNS;
   return { warm: SLICED_WARM, turns };
@@ -368,31 +287,7 @@ const program: Command = new Command('bench')
   .description('Benchmarks a Parley server and prints the result as one JSON line.')
   .argument(
     '<scenario>',
-    [
-      ...Object.keys(ALL_SCENARIOS),
-      'clone',
-      'decode-budget',
-      'cluster-loops',
-      'push-requests',
-      'log-entries',
-      'phone-memory',
-      'encrypted-join',
-      'versus',
-      'backup-scale',
-      'migrate',
-      'import-job',
-      'import-growth',
-      'slow-uploads',
-      'fast-uploads',
-      'failing-recipients',
-      'regions',
-      'primary-load',
-      'availability',
-      'full-disk',
-      'node-share',
-      'sustained',
-      'k6',
-    ].join(', '),
+    [...Object.keys({ ...SCENARIOS, ...STANDALONE }), 'availability', 'k6'].join(', '),
   )
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
   .option('--url <url>', 'URL of a running server (default: start one)')
@@ -402,7 +297,7 @@ const program: Command = new Command('bench')
       'alternate with the server of another checkout, and report ratios',
     )
       .argParser(parseCheckout)
-      .conflicts(['url', 'logUrl']),
+      .conflicts('url'),
   )
   .addOption(
     new Option('--library <names...>', 'WebSocket library of the server; versus accepts both')
@@ -415,7 +310,7 @@ const program: Command = new Command('bench')
       'alternate with a server that uses this library (default: --library)',
     )
       .choices(Object.keys(LIBRARIES))
-      .conflicts(['url', 'logUrl']),
+      .conflicts('url'),
   )
   .option(
     '--no-slices',
@@ -429,12 +324,6 @@ const program: Command = new Command('bench')
     ]),
   )
   .addOption(
-    new Option(
-      '--log-url <url>',
-      'empty log engine location for the benchmark’s own server',
-    ).conflicts('url'),
-  )
-  .addOption(
     new Option('--nodes <n>', 'number of nodes to start: 1, or 3 or more for a cluster')
       .default(1)
       .argParser(parseNodeCount),
@@ -443,15 +332,11 @@ const program: Command = new Command('bench')
     createNumberOption(
       'seconds',
       SECONDS,
-      `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account, heavy-application: ${HEAVY_SECONDS})`,
+      `measurement duration in seconds (rate: ${RATE_SECONDS})`,
     ),
   )
   .addOption(
-    createNumberOption(
-      'warm',
-      4,
-      `warm-up duration in seconds (push: ${PUSH_WARM}; in slices: ${SLICED_WARM})`,
-    ),
+    createNumberOption('warm', 4, `warm-up duration in seconds (in slices: ${SLICED_WARM})`),
   )
   .option('--users <n>', 'users online (sustained)', parseUserCount, 14_400)
   .addOption(createNumberOption('minutes', 8, 'minutes of load, or 0 to only connect (sustained)'))
@@ -469,6 +354,22 @@ const program: Command = new Command('bench')
     new Option('--relays [n]', 'connect the users through the benchmark’s relays (sustained)')
       .argParser(parseWholeNumber)
       .conflicts(['edges', 'library', 'againstLibrary']),
+  )
+  .addOption(
+    new Option('--centrifugo', 'measure Centrifugo instead of Parley (sustained)').conflicts([
+      'against',
+      'againstLibrary',
+      'checkout',
+      'dataset',
+      'edges',
+      'heapSnapshot',
+      'library',
+      'profile',
+      'relays',
+      'restart',
+      'saveCosts',
+      'tls',
+    ]),
   )
   .addOption(
     new Option('--restart <how>', 'finally restart the node under its users (sustained)').choices(
@@ -499,20 +400,12 @@ const program: Command = new Command('bench')
   )
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
-  .addOption(
-    createNumberOption(
-      'conversations',
-      100,
-      'total conversations across all pairs (conversation-query: 100,000)',
-    ),
-  )
-  .option('--application', 'alternate with the users of an application, for `turns` rounds (pairs)')
-  .addOption(createNumberOption('applications', 1000, 'applications to create (idle-applications)'))
+  .addOption(createNumberOption('conversations', 100, 'total conversations across all pairs'))
   .addOption(
     createNumberOption(
       'rate',
       1000,
-      `sends per second (rate, versus, failover, resize; push: ${PUSH_RATE}; push-rows, team: ${TEAM_RATE})`,
+      `sends per second (rate, versus, failover, resize; push-rows, team: ${TEAM_RATE})`,
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
@@ -524,43 +417,20 @@ const program: Command = new Command('bench')
   )
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
   .addOption(createNumberOption('members', 500, 'members online (group, versus)'))
-  .addOption(
-    createNumberOption(
-      'megabytes',
-      1000,
-      'data to store first (backup-scale, migrate), or file size (import-job, import-growth)',
-    ),
-  )
+  .addOption(createNumberOption('megabytes', 1000, 'size of the export (import-job)'))
   .addOption(
     createNumberOption(
       'messages',
       100_000,
-      'messages to index, import or store first (search, resize, thread-open; import-job, import-growth: 200,000; channel-search: 1,000,000)',
+      'messages to store or import first (resize; import-job: 200,000; channel-search: 1,000,000)',
     ),
   )
-  .option(
-    '--corpus <folder>',
-    'use real text in `fortune` format instead of generated words (search)',
-  )
-  .addOption(
-    createNumberOption(
-      'channels',
-      10_000,
-      'channels to create (channel-directory; channel-search, live-search: 500)',
-    ),
-  )
-  .addOption(
-    new Option(
-      '--active-user',
-      'keep one user active, so that batches are paced (batch-send)',
-    ).conflicts('against'),
-  )
-  .addOption(createNumberOption('accounts', 100_000, 'accounts to create (upsert-users)'))
+  .addOption(createNumberOption('channels', 500, 'channels to create (channel-search)'))
   .addOption(
     createNumberOption(
       'connections',
       10_000,
-      'idle connections (idle, online, presence; node-share: 35,000, or 0 for none)',
+      'idle connections (idle, presence; node-share: 35,000, or 0 for none)',
     ),
   )
   .option(
@@ -569,7 +439,6 @@ const program: Command = new Command('bench')
     parseLinkCounts,
     [16, 1024, 2048],
   )
-  .addOption(createNumberOption('devices', 0, 'offline users, 0 = `rate` (push)'))
   .option('--nats', 'alternate direct Links with Links over a NATS server (node-share)', false)
   .option('--tls', 'use TLS; requires openssl', false)
   .addOption(
@@ -588,7 +457,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      `alternating rounds (batch-send, edge, publish, spread with --beside, decode-budget, encrypted-join, online, push-requests; fast-uploads, versus and --against in slices: ${SLICED_TURNS})`,
+      `alternating rounds (spread with --beside, node-share; versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
@@ -598,12 +467,6 @@ const program: Command = new Command('bench')
   .addOption(createListOption('nats-setups', Object.keys(NATS_SETUPS), 'NATS setups (versus)'))
   .addOption(
     createListOption('loads', ['rate', 'group', 'pairs', 'broker'], 'loads to compare (versus)'),
-  )
-  .addOption(
-    new Option(
-      '--requests <kinds...>',
-      'requests to send (heavy-account, heavy-application; default: all)',
-    ).choices(Object.keys({ ...HEAVY_REQUESTS, ...HEAVY_CALLS })),
   )
   .addOption(createNumberOption('processes', 1, 'load generator processes (sustained: as needed)'))
   .addOption(createNumberOption('bytes', 1024, 'message size in bytes'))
@@ -629,33 +492,22 @@ const program: Command = new Command('bench')
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     checkComparison(name, options);
     if (
-      [
-        'backup-scale',
-        'migrate',
-        'import-job',
-        'import-growth',
-        'slow-uploads',
-        'fast-uploads',
-        'node-share',
-        'clone',
-        'failing-recipients',
-      ].includes(name) &&
-      ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
+      ['import-job', 'node-share', 'clone'].includes(name) &&
+      ['url', 'nodes', 'tls'].some(isGiven)
     )
-      program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
-    if (name === 'sustained' && ['url', 'logUrl', 'nodes'].some(isGiven))
-      program.error('sustained starts its own node: remove --url, --log-url and --nodes');
+      program.error(`${name} starts its own server: remove --url, --nodes and --tls`);
+    if (name === 'sustained' && ['url', 'nodes'].some(isGiven))
+      program.error('sustained starts its own node: remove --url and --nodes');
     if (name === 'sustained') checkSustained(options, isGiven);
-    else if (['workload', 'edges', 'relays', 'restart', 'expired', 'tlsKey'].some(isGiven))
-      program.error(
-        'only sustained takes --workload, --edges, --relays, --restart, --expired and --tls-key',
-      );
-    if (name === 'regions' && ['url', 'logUrl', 'nodes', 'tls'].some(isGiven))
-      program.error('regions starts its own six nodes: remove --url, --log-url, --nodes and --tls');
-    if (
-      name === 'availability' &&
-      ['url', 'logUrl', 'nodes', 'tls', 'against', 'library'].some(isGiven)
+    else if (
+      ['workload', 'centrifugo', 'edges', 'relays', 'restart', 'expired', 'tlsKey'].some(isGiven)
     )
+      program.error(
+        'only sustained takes --workload, --centrifugo, --edges, --relays, --restart, --expired and --tls-key',
+      );
+    if (name === 'regions' && ['url', 'nodes', 'tls'].some(isGiven))
+      program.error('regions starts its own six nodes: remove --url, --nodes and --tls');
+    if (name === 'availability' && ['url', 'nodes', 'tls', 'against', 'library'].some(isGiven))
       program.error('availability builds its own hosts: use only --faults, --runs and --checkout');
     if (name !== 'availability' && isGiven('faults'))
       program.error('only availability takes --faults: remove it');
@@ -666,14 +518,9 @@ const program: Command = new Command('bench')
       program.error(
         'only availability and sustained take --checkout, and not with --against: remove it',
       );
-    if (name === 'phone-memory' && ['url', 'against'].some(isGiven))
-      program.error(`${name} starts its own server: remove --url and --against`);
-    if (
-      ['decode-budget', 'cluster-loops', 'log-entries', 'encrypted-join'].includes(name) &&
-      ['url', 'against'].some(isGiven)
-    )
+    if (name === 'cluster-loops' && ['url', 'against'].some(isGiven))
       program.error(`${name} runs without a server: remove --url and --against`);
-    if (['team', 'node-share', 'live-search'].includes(name) && options.rate === 0)
+    if (['team', 'node-share'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'availability') process.exitCode = await runAvailability(options);

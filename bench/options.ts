@@ -16,24 +16,13 @@ export interface BenchOptions {
   readonly kills: number;
   readonly drain: boolean;
   readonly members: number;
-  /** The number of messages to write before searching. Used by the `search` scenario. */
+  /** The number of messages to store or import before the measurement. */
   readonly messages: number;
-  /** A directory of real text to use for those messages. Used by the `search` scenario. */
-  readonly corpus?: string;
-  /** The size of the data to back up, migrate or import. */
+  /** The size of the export to import. */
   readonly megabytes: number;
-  /** The number of channels that the `channel-directory` and `channel-search` scenarios create. */
+  /** The number of channels that the `channel-search` scenario creates. */
   readonly channels: number;
-  /** Whether a user makes calls during the `batch-send` scenario. */
-  readonly activeUser?: boolean;
-  /** The number of accounts that the `upsert-users` scenario creates. */
-  readonly accounts: number;
-  /** Whether `pairs` compares an application's users with workspace users. */
-  readonly application?: boolean;
-  readonly applications: number;
   readonly connections: number;
-  /** The number of offline users in the `push` scenario. 0 selects `rate`. */
-  readonly devices: number;
   /** Whether the locally started server uses TLS. */
   readonly tls: boolean;
   /**
@@ -42,8 +31,6 @@ export interface BenchOptions {
    */
   readonly beside: number;
   readonly turns: number;
-  /** The kinds of requests that the `heavy-account` and `heavy-application` scenarios send. All of them, if omitted. */
-  readonly requests?: readonly string[];
   readonly processes: number;
   readonly bytes: number;
   readonly marks: boolean;

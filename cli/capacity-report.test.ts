@@ -23,7 +23,8 @@ function formatThreeNodes(users: number, changes: Partial<PlanRequest> = {}): st
 describe('a capacity plan', () => {
   it("starts with the sizing guide's first measurement", () => {
     const guide = readFileSync(new URL('../docs/operate/sizing.md', import.meta.url), 'utf8');
-    const [, users, rate] = /^\| ([\d,]+) \| \w+ \| ([\d,]+) \|/m.exec(guide) ?? assert.fail();
+    const [, users, rate] =
+      /([\d,]+) online users\*\* on two cores, at ([\d,]+) /.exec(guide) ?? assert.fail();
     assert.match(
       formatThreeNodes(1000),
       new RegExp(

@@ -10,7 +10,7 @@ import { HEARTBEAT_MS, PARTS, UNITS, WATCHERS, sumBy } from './capacity/work.ts'
 import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
 import { pluralize, formatTable } from './output.ts';
 
-/** The most that a run has held within 100 ms: the first row of docs/operate/sizing.md. It had one gateway thread. */
+/** The most that a run has held within 100 ms: the first sentence of docs/operate/sizing.md. It had one gateway thread. */
 const MEASURED = { connections: 50_000, messagesPerSecond: 75 } as const;
 const MEASURED_LINE = `Measured: one node on two cores held ${formatExact(MEASURED.connections)} online users at ${formatExact(MEASURED.messagesPerSecond)} messages per second, with a P99 delivery latency below 100 ms (docs/operate/sizing.md).`;
 

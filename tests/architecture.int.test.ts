@@ -64,10 +64,10 @@ const ONLY = splitWords({
   'clients/react': 'clients/sdk clients/i18n',
   'clients/web': 'clients/sdk clients/i18n clients/react',
   'clients/mobile': 'clients/i18n',
-  // The node-share benchmark acts as the other nodes of a cluster, and the push benchmarks use providers and mocks.
+  // The node-share benchmark acts as the other nodes of a cluster, and `push-rows` decrypts notifications.
   // `sustained` imitates uWebSockets.js, and reconnects as the SDK does. `cluster-loops` runs single components.
   bench:
-    'core proto broker/runtime broker/service api/codecs api/conversations api/runtime api/store-client platform/system platform/config platform/outbound services/push cluster cli/capacity gateways/websocket clients/sdk tests/harness',
+    'core proto broker/runtime broker/service api/codecs api/conversations api/runtime api/store-client platform/system platform/config services/push cluster cli/capacity gateways/websocket clients/sdk tests/harness',
   conformance: 'proto',
   examples: '',
   // The generators read tables that these modules define.

@@ -82,22 +82,6 @@ export interface OutgoingSend {
   readonly content?: Buffer | undefined;
 }
 
-/** Encodes a unary send request for a caller that has no outbox. */
-function encodeSendRequest(send: Pick<OutgoingSend, 'to' | 'clientMessageId' | 'text'>): Buffer {
-  return new ProtoWriter(send.text.length + 320)
-    .text(1, send.to)
-    .text(5, send.clientMessageId)
-    .bytes(6, encodeContent(send.text))
-    .finish();
-}
-
-function encodeContent(body: Buffer): Buffer {
-  const size = body.length + 64;
-  const text = new ProtoWriter(size).bytes(1, body).finish();
-  const message = new ProtoWriter(size).bytes(1, text).finish();
-  return new ProtoWriter(size).bytes(1, message).finish();
-}
-
 const sizeVarint = (value: number): number =>
   value < 128 ? 1 : 1 + sizeVarint(Math.floor(value / 128));
 const sizeNumber = (value: number): number => (value === 0 ? 0 : 1 + sizeVarint(value));
@@ -114,8 +98,8 @@ export function encodeSendHead(send: OutgoingSend): Buffer {
 /** A gRPC message starts with a compression flag and a four-byte length. */
 const GRPC_PREFIX_BYTES = 5;
 
-export function encodePublish(userId: string, send: OutgoingSend, usesOutbox: boolean): Buffer {
-  const request = usesOutbox ? encodeOutboxSend(send) : encodeSendRequest(send);
+export function encodePublish(userId: string, send: OutgoingSend): Buffer {
+  const request = encodeOutboxSend(send);
   return frameGrpc(new ProtoWriter(request.length + 64).text(1, userId).bytes(2, request).finish());
 }
 
@@ -227,10 +211,6 @@ export const PONG: Buffer = encodeDelimited(new ProtoWriter(8).bytes(10, Buffer.
 
 export function encodeSetPresence(status: string): Buffer {
   return new ProtoWriter(16).text(1, status).finish();
-}
-
-export function encodeListConversations(pageSize: number): Buffer {
-  return new ProtoWriter(8).number(3, pageSize).finish();
 }
 
 /** Iterates over the fields of a protobuf message without building objects. */

@@ -15,7 +15,7 @@ import { findStamp, readSentMs, readSerial, writeStamp } from './message-stamp.t
 import { NatsBatcher } from './nats-batcher.ts';
 import { NatsClient } from './nats-client.ts';
 import { PublishClient } from './publish-client.ts';
-import { createTextGenerator } from './search-text.ts';
+import { generateText } from './words.ts';
 import { SubscribeClient } from './subscribe-client.ts';
 
 /** Each pool that small buffers are cut from costs an allocation outside the heap. */
@@ -122,7 +122,7 @@ class SendRun implements Run {
 
   constructor(load: SendLoad) {
     this.#load = load;
-    this.#filler = Buffer.from(createTextGenerator(FILLER_BYTES + load.bodyBytes).nextMessage());
+    this.#filler = Buffer.from(generateText(FILLER_BYTES + load.bodyBytes));
     const events: LoadEvents = {
       onRow: (_conversation, _sequence, { bytes, start, end }) => this.#onRow(bytes, start, end),
       closed: () => this.#counters.closed++,

@@ -9,8 +9,6 @@ export type Transport = 'websocket' | 'poll' | 'connect';
 export interface PublishTarget {
   readonly address: string;
   readonly token: string;
-  /** If false, sends are deduplicated only by their message IDs. */
-  readonly usesOutbox: boolean;
   /** If set, one Subscribe stream receives these conversations. */
   readonly subscriptions?: readonly string[];
 }

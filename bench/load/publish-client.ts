@@ -7,14 +7,12 @@ import type { PublishTarget } from './load.ts';
 export class PublishClient {
   readonly #session: ClientHttp2Session;
   readonly #stream: ClientHttp2Stream;
-  readonly #usesOutbox: boolean;
   /** Responses arrive in request order. */
   readonly #pending: SendCallback[] = [];
   readonly #unsent: Buffer[] = [];
   #closeReason = 'STREAM_CLOSED';
 
-  constructor({ address, token, usesOutbox }: PublishTarget) {
-    this.#usesOutbox = usesOutbox;
+  constructor({ address, token }: PublishTarget) {
     this.#session = connect(`http://${address}`);
     this.#stream = this.#session.request({
       ':method': 'POST',
@@ -42,7 +40,7 @@ export class PublishClient {
     if (this.#unsent.length === 0)
       setImmediate(() => this.#stream.write(Buffer.concat(this.#unsent.splice(0))));
     this.#pending.push(done);
-    this.#unsent.push(encodePublish(userId, send, this.#usesOutbox));
+    this.#unsent.push(encodePublish(userId, send));
   }
 
   close(): void {

@@ -49,7 +49,7 @@ class Connection implements RawSocket {
 
   constructor(url: URL, protocol: string, events: RawSocketEvents, sourceAddress?: string) {
     this.#events = events;
-    this.#opcode = protocol.endsWith('.json') ? 1 : 2;
+    this.#opcode = protocol.endsWith('json') ? 1 : 2;
     const socket = dial(
       url,
       () => {

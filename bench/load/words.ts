@@ -25,3 +25,10 @@ export function generateWord(): string {
     text += SYLLABLES[number % SYLLABLES.length] ?? '';
   return text;
 }
+
+/** Returns exactly `bytes` bytes. */
+export function generateText(bytes: number): string {
+  let text = generateWord();
+  while (text.length < bytes) text += ` ${generateWord()}`;
+  return text.slice(0, bytes);
+}

@@ -5,12 +5,12 @@
 import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { call, createUsers, type Account } from '../../tests/harness/users/accounts.ts';
-import { round } from '../load/fleet.ts';
+import { round, sumMetric } from '../load/fleet.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { BenchOptions, Report } from '../options.ts';
-import { waitForIndex } from './search.ts';
 import type { ServerUnderLoad } from '../load/server-process.ts';
 
 const AUTHORS = 10;
@@ -21,6 +21,8 @@ const FIRST_MS = 1_500_000_000_000;
 const MESSAGE_INTERVAL_MS = 30_000;
 const WARM_SEARCHES = 50;
 const SEARCHES = 300;
+const POLL_MS = 500;
+const INDEXED_MS_MAX = 3_600_000;
 const ONSETS = 'b c d f g h k l m n p r s t v w st tr pr ch sh pl gr'.split(' ');
 const VOWELS = 'a a e e i i o o u ea ou'.split(' ');
 const CODAS = ',,,,n,r,s,t,l,d,m,ng,nt,ck'.split(',');
@@ -134,4 +136,14 @@ async function measureSearches(
     secondPageMsP99: second.p99,
     foundPerSearch: round(found / count),
   };
+}
+
+/** Waits until everything written before `writtenMs` is indexed. */
+async function waitForIndex(server: ServerUnderLoad, writtenMs: number): Promise<void> {
+  for (;;) {
+    await sleep(POLL_MS);
+    const sinceMs = performance.now() - writtenMs;
+    if ((await sumMetric(server, 'parley_search_lag_seconds')) * 1000 < sinceMs) return;
+    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the search index did not catch up');
+  }
 }

@@ -1,4 +1,4 @@
-/** `clone`: times the first `npm start` in a new clone of the checkout's last commit. */
+/** `clone`: times the first `npm start` in a new clone of the checkout's last commit, with empty npm and compile caches. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +26,11 @@ export async function runClone(): Promise<Report> {
 async function measureFirstStart(cwd: string): Promise<Report> {
   const began = performance.now();
   const getElapsedMs = (): number => Math.round(performance.now() - began);
-  const own = { NODE_COMPILE_CACHE: undefined, PARLEY_DATA_DIR: join(cwd, 'data') };
+  const own = {
+    NODE_COMPILE_CACHE: undefined,
+    npm_config_cache: join(cwd, '.npm'),
+    PARLEY_DATA_DIR: join(cwd, 'data'),
+  };
   const child = spawn('npm', ['start'], {
     cwd,
     env: { ...process.env, ...LOAD_SETTINGS, ...own },

@@ -10,7 +10,7 @@ import { round } from '../load/fleet.ts';
 import { LoadClient } from '../load/load-client.ts';
 import { now } from '../load/load.ts';
 import type { BenchOptions, Report } from '../options.ts';
-import { createTextGenerator } from '../load/search-text.ts';
+import { generateText } from '../load/words.ts';
 import { toDirectTarget } from '../load/send-load.ts';
 import type { Cluster, ClusterNode } from '../../tests/harness/cluster-process.ts';
 import type { ServerUnderLoad } from '../load/server-process.ts';
@@ -154,7 +154,6 @@ async function startWriters(
       return client;
     }),
   );
-  const text = createTextGenerator(100);
   const began = now();
   let sent = 0;
   commits.last = began;
@@ -164,7 +163,7 @@ async function startWriters(
       const sentAt = now();
       clients[sender]?.send(
         toDirectTarget(users[SENDERS + sender]),
-        Buffer.from(text.nextMessage()),
+        Buffer.from(generateText(100)),
         (outcome) => {
           if (outcome === 'error') commits.refused++;
           if (outcome !== 'commit') return;

@@ -1,4 +1,4 @@
-/** The `import-job` and `import-growth` scenarios: the memory and CPU time of an import through the console's HTTP routes. */
+/** `import-job`: the memory and CPU time of an import through the console's HTTP routes. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -39,12 +39,6 @@ const SAMPLE_MS = 500;
 /** A server releases about 60 MB after it starts, which would hide as much of the growth. */
 const SETTLE_MS = 35_000;
 const CHILDREN = /import-process|process-file|launcher|postgres/;
-
-export async function runImportGrowth(options: BenchOptions): Promise<Report> {
-  const small = await runImportJob(options);
-  const large = await runImportJob({ ...options, messages: 10 * options.messages });
-  return { growth: computeRatios(large['addedMb'], small['addedMb']), small, large };
-}
 
 export async function runImportJob(options: BenchOptions): Promise<Report> {
   // A process that fills the compile cache keeps the TypeScript compiler in memory, which a packaged server never loads.

@@ -42,7 +42,7 @@ async function sendOneMessage(url: string): Promise<void> {
 type UsageByComponent = Readonly<Record<'node' | 'database', number>>;
 
 /** Child processes other than PostgreSQL count toward the node. */
-export function measureByComponent(
+function measureByComponent(
   root: number,
   of: (pids: readonly number[]) => number,
 ): UsageByComponent {
@@ -60,11 +60,11 @@ function isPostgres(pid: number): boolean {
   }
 }
 
-export function readResidentMb(pids: readonly number[]): number {
+function readResidentMb(pids: readonly number[]): number {
   return Math.round(readResidentBytes(pids) / 1e6);
 }
 
-export async function measureCpuPercent(pid: number, seconds: number): Promise<UsageByComponent> {
+async function measureCpuPercent(pid: number, seconds: number): Promise<UsageByComponent> {
   const before = measureByComponent(pid, readCpuSeconds);
   await sleep(seconds * 1000);
   const after = measureByComponent(pid, readCpuSeconds);

@@ -6,7 +6,7 @@ import { Histogram } from '../load/histogram.ts';
 import { LoadClient } from '../load/load-client.ts';
 import { now } from '../load/load.ts';
 import type { Report } from '../options.ts';
-import { createTextGenerator } from '../load/search-text.ts';
+import { generateText } from '../load/words.ts';
 import { toDirectTarget } from '../load/send-load.ts';
 
 /** Generating text is slow, so messages combine a unique key with one of this many texts. */
@@ -39,8 +39,10 @@ export class ResizeLoad {
   /** Each even-numbered user sends to the next user. */
   constructor(users: readonly Account[], bytes: number) {
     this.#users = users;
-    const generator = createTextGenerator(Math.max(1, bytes - KEY_BYTES));
-    this.#texts = Array.from({ length: TEXTS }, () => `${generator.nextMessage().slice(0, -1)}.`);
+    this.#texts = Array.from(
+      { length: TEXTS },
+      () => `${generateText(Math.max(1, bytes - KEY_BYTES)).slice(0, -1)}.`,
+    );
     this.#acknowledged = Array.from({ length: users.length / 2 }, () => []);
     this.#clients = users.map(
       (_, user) =>

@@ -1,35 +1,20 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
 import { createGroup, createUsers, type Account } from '../../tests/harness/users/accounts.ts';
-import { runApplicationPairs } from './application-pairs.ts';
-import { runConversationQuery } from './conversation-query.ts';
 import { runIdle } from './idle.ts';
-import { runIdleApplications } from './idle-applications.ts';
-import { runChannelDirectory } from './channel-directory.ts';
 import { runChannelSearch } from './channel-search.ts';
-import { runUpsertUsers } from './upsert-users.ts';
-import { runEdge } from './edge.ts';
 import { runFailover } from './failover.ts';
-import { runFindable } from './findable.ts';
 import { sumMetric, round, runLoads, type Measurements } from '../load/fleet.ts';
-import { runHeavyAccount } from './heavy-account.ts';
-import { runHeavyApplication } from './heavy-application.ts';
-import { runMissingScope } from './missing-scope.ts';
 import type { SendLoad } from '../load/load.ts';
-import { runOnline } from './online.ts';
 import type { BenchOptions, Report, Scenario } from '../options.ts';
 import { runPresence } from './presence.ts';
-import { prepareBroker, runPublish } from './publish.ts';
-import { runPush } from './push.ts';
+import { prepareBroker } from './broker.ts';
 import { runPushRows } from './push-rows.ts';
 import { runQuiet } from './quiet.ts';
 import { runResize } from './resize.ts';
 import { toDirectTarget, waitForFlush, buildSendLoad } from '../load/send-load.ts';
 import type { ServerUnderLoad } from '../load/server-process.ts';
-import { runLiveSearch } from './live-search.ts';
-import { runSearch } from './search.ts';
 import { runSpread } from './spread.ts';
 import { runTeam } from './team.ts';
-import { runThreadOpen } from './thread-open.ts';
 
 /** Even-numbered users send to odd-numbered users. Each sender cycles through `conversations / pairs` recipients. */
 function buildPairLoads(
@@ -68,10 +53,6 @@ async function preparePairs(server: ServerUnderLoad, options: BenchOptions): Pro
 }
 
 async function runPairs(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  if (options.application === true)
-    return runApplicationPairs(server, options, (accounts) =>
-      buildPairLoads(server, accounts, options),
-    );
   const figures = await runLoads(server, await preparePairs(server, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
@@ -173,20 +154,6 @@ async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise
   return { members: options.members, ...figures };
 }
 
-/**
- * Measures the time from process start until the server prints its ready line in three cases: with a fresh directory,
- * after a clean shutdown, and after being killed.
- */
-async function runStart(server: ServerUnderLoad): Promise<Report> {
-  const syncs = await sumMetric(server, 'parley_store_frames_total');
-  return {
-    newMs: server.readyMs,
-    againMs: await server.restart('SIGTERM'),
-    afterKillMs: await server.restart('SIGKILL'),
-    syncs,
-  };
-}
-
 export type SendLoadName = 'pairs' | 'rate' | 'group' | 'broker';
 
 /** The scenarios that are one steady load. Each function creates the load's users. */
@@ -200,8 +167,6 @@ export const SEND_LOADS: Readonly<Record<SendLoadName, typeof preparePairs>> = {
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs: runPairs,
   team: runTeam,
-  edge: (server, options) => runEdge(server, options, buildPairLoads),
-  publish: runPublish,
   broker: async (server, options) => ({
     ...(await runLoads(server, await prepareBroker(server, options), {
       warmSeconds: options.warm,
@@ -212,24 +177,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   spread: runSpread,
   group: runGroup,
   idle: runIdle,
-  online: runOnline,
-  'thread-open': runThreadOpen,
-  start: runStart,
   quiet: runQuiet,
-  'channel-directory': runChannelDirectory,
-  'heavy-account': runHeavyAccount,
-  'heavy-application': runHeavyApplication,
-  'missing-scope': runMissingScope,
-  'upsert-users': runUpsertUsers,
-  'conversation-query': runConversationQuery,
-  'idle-applications': runIdleApplications,
   failover: runFailover,
   resize: runResize,
-  push: runPush,
   'push-rows': runPushRows,
   presence: runPresence,
-  search: runSearch,
   'channel-search': runChannelSearch,
-  'live-search': runLiveSearch,
-  findable: (server, options) => runFindable(server, options, buildPairLoads),
 };

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import sharp from 'sharp';
 import { ZipFile } from 'yazl';
 import type { BenchOptions } from '../options.ts';
-import { createTextGenerator } from '../load/search-text.ts';
+import { generateText } from '../load/words.ts';
 
 const MESSAGES_PER_DAY = 40;
 const USERS = Array.from({ length: 100 }, (_, i) => `U${i}`);
@@ -42,7 +42,6 @@ export async function writeExport(
     files.push({ id, name, mimetype });
     bytes += size || photo.length;
   }
-  const texts = createTextGenerator(100);
   const fileInterval = Math.floor(messages / files.length);
   for (let first = 0; first < messages; first += MESSAGES_PER_DAY) {
     const turn = first / MESSAGES_PER_DAY;
@@ -53,7 +52,7 @@ export async function writeExport(
         const file = files[(first + i) / fileInterval];
         return {
           ...{ type: 'message', user: USERS[(first + i * 7) % USERS.length] },
-          ...{ text: texts.nextMessage(), ts: `${dayS + i}.000100` },
+          ...{ text: generateText(100), ts: `${dayS + i}.000100` },
           ...(i >= 32 && { thread_ts: `${dayS + 32}.000100` }),
           ...(i % 10 === 0 && { reactions: [{ name: '+1', users: [USERS[i]], count: 1 }] }),
           ...(file && { files: [file] }),

@@ -20,7 +20,7 @@ import { LoadClient } from '../load/load-client.ts';
 import { now } from '../load/load.ts';
 import type { BenchOptions, Report } from '../options.ts';
 import { startPushService } from '../../tests/harness/peers/push-service.ts';
-import { createTextGenerator } from '../load/search-text.ts';
+import { generateText } from '../load/words.ts';
 import { toDirectTarget } from '../load/send-load.ts';
 import type { ServerUnderLoad } from '../load/server-process.ts';
 
@@ -108,7 +108,6 @@ class Team {
   untilMs = Infinity;
   sends = 0;
   readonly #members: Member[] = [];
-  readonly #text = createTextGenerator(MESSAGE_BYTES);
   readonly #latencies = { ack: new Histogram(), push: new Histogram(), receipt: new Histogram() };
   readonly #counts = {
     typingSeen: 0,
@@ -185,7 +184,7 @@ class Team {
     if (to === groupId && root === undefined)
       for (let user = group * OFFLINE; user < (group + 1) * OFFLINE; user++)
         if (!this.#unpushed.has(user)) this.#unpushed.set(user, sentMs);
-    const text = { body: this.#text.nextMessage(), entities };
+    const text = { body: generateText(MESSAGE_BYTES), entities };
     client.send(to, encode({ message: { text, threadRoot: root?.sequence ?? 0 } }), (outcome) => {
       if (outcome !== 'commit') return void this.#counts.refused++;
       this.#counts.lost += to === groupId ? ONLINE - 1 : 1;

@@ -1,10 +1,7 @@
 /** The scenarios that need PostgreSQL servers and other test fixtures. Each is a program in tests/. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { AgainstOptions } from '../compare/against.ts';
 import { getLaunch, getNodeArguments } from '../../tests/harness/checkout.ts';
 import type { BenchOptions, Report } from '../options.ts';
 
@@ -37,41 +34,7 @@ export function runPrimaryLoad({ seconds }: BenchOptions): Promise<Report> {
   return runProgram('tests/scale/primary-load-bench.ts', [seconds]);
 }
 
-export function runBackupScale({ megabytes }: BenchOptions): Promise<Report> {
-  const path = 'tests/system/backup/backup-bench.ts';
-  // `--against` can name an older checkout, which has the program in the parent folder.
-  const isOlder = !existsSync(join(getLaunch().root, path));
-  return runProgram(isOlder ? 'tests/system/backup-bench.ts' : path, [megabytes]);
-}
-
-export function runMigration({ megabytes }: BenchOptions): Promise<Report> {
-  return runProgram('tests/migration/bench.ts', [megabytes]);
-}
-
-export function runSlowUploads(): Promise<Report> {
-  return runProgram('tests/proxies/slow-uploads-bench.ts', []);
-}
-
-export function runFastUploads({
-  turns,
-  against = getLaunch().root,
-}: AgainstOptions): Promise<Report> {
-  return runProgram('tests/s3/fast-uploads-bench.ts', [turns, against]);
-}
-
-export function runLogEntries(): Promise<Report> {
-  return runProgram('tests/sim/bench.ts', []);
-}
-
-export function runPhoneMemory(): Promise<Report> {
-  return runProgram('tests/system/react-native/memory-bench.ts', []);
-}
-
-export function runEncryptedJoin({ turns }: BenchOptions): Promise<Report> {
-  return runProgram('tests/compat/join-bench.ts', [turns]);
-}
-
-async function runProgram(path: string, values: readonly (number | string)[]): Promise<Report> {
+async function runProgram(path: string, values: readonly number[]): Promise<Report> {
   const args = [...getNodeArguments(path), ...values.map(String)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);

@@ -1,6 +1,6 @@
 /**
  * The costs of having many Links, which a calibration with three nodes cannot observe. They come from
- * `npm run bench -- node-share` (bench/results.md), and average its results with 1,024 and 2,048 Links.
+ * `npm run bench -- node-share`, and average its results with 1,024 and 2,048 Links.
  */
 import type { Costs } from './costs.ts';
 import { BACKGROUND_LINKS } from './link-work.ts';

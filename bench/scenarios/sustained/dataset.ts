@@ -152,7 +152,10 @@ async function createCommunity(backend: Api, index: number): Promise<Community> 
   };
 }
 
-function toConversation({ conversationId }: Created, members: readonly number[]): Conversation {
+export function toConversation(
+  { conversationId }: Created,
+  members: readonly number[],
+): Conversation {
   const online = members.filter((member) => member < COMMUNITY_USERS);
   return { id: conversationId, online, offlineMembers: members.length - online.length };
 }

@@ -4,7 +4,7 @@ import { Session, type SessionEvents, type SessionFrame, type SessionOptions } f
 
 const FEATURES = ['partialSync', 'hints', 'progress'];
 
-export interface Cursor {
+interface Cursor {
   readonly conversationId: string;
   readonly epoch: number;
   readonly sequence: number;
@@ -30,8 +30,23 @@ interface ServerFrame extends SessionFrame {
   readonly presence?: { readonly users?: readonly unknown[] };
 }
 
+/** The operations that a workload needs from a device, whichever server it connects to. */
+export type LoadDevice = Pick<
+  Device,
+  | 'isLive'
+  | 'hasRequests'
+  | 'connect'
+  | 'refreshToken'
+  | 'expireToken'
+  | 'startTyping'
+  | 'send'
+  | 'call'
+>;
+
+export type SendMarker = (kind: 'delivered' | 'read') => void;
+
 export interface DeviceEvents extends SessionEvents {
-  onMessage(device: Device, text: string, cursor: Cursor): void;
+  onMessage(device: LoadDevice, text: string, sendMarker: SendMarker): void;
   onPresence(users: number): void;
 }
 
@@ -72,10 +87,6 @@ export class Device extends Session {
     const order = { outboxId: this.#outboxId, clientSeq: after + 1, after };
     const body = { message: { text: { body: text } } };
     await this.request({ send: { to, ...order, clientMessageId: randomUUID(), body } });
-  }
-
-  sendMarker(kind: 'delivered' | 'read', cursor: Cursor): void {
-    this.notify({ receipt: { [kind]: [cursor] } });
   }
 
   async call<T>(method: string, request: object): Promise<T> {
@@ -131,7 +142,9 @@ export class Device extends Session {
       this.#cursors.set(conversationId, cursor);
       const text = body?.message?.text?.body;
       if (text !== undefined && senderUserId !== this.#userId)
-        this.#events.onMessage(this, text, cursor);
+        this.#events.onMessage(this, text, (kind) =>
+          this.notify({ receipt: { [kind]: [cursor] } }),
+        );
     }
   }
 }

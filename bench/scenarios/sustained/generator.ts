@@ -4,8 +4,10 @@ import type * as Attempt from '../../../clients/sdk/dist/clients/sdk/src/connect
 import type * as Connection from '../../../clients/sdk/dist/clients/sdk/src/connection/connection.js';
 import type * as Machine from '../../../clients/sdk/dist/clients/sdk/src/connection/connection-machine.js';
 import { toErrorMessage } from '../../../core/errors.ts';
+import { CentrifugoDevice } from './centrifugo-device.ts';
+import { Device } from './device.ts';
 import type { Observations } from './observations.ts';
-import { Workload, type Load, type Slice } from './workload.ts';
+import { Workload, type CreateDevice, type Load, type Slice } from './workload.ts';
 
 const PAUSE_RESOLUTION_MS = 10;
 /** By default, the SDK tries WebSocket and long polling. */
@@ -16,19 +18,12 @@ let workload: Workload;
 
 const COMMANDS = {
   /** `folderUrl` is the SDK's connection folder in the checkout under test. */
-  prepare: async (slice: Slice, folderUrl: string): Promise<void> => {
-    const { ConnectionMachine } = (await import(
-      `${folderUrl}/connection-machine.ts`
-    )) as typeof Machine;
-    const { getAttemptTimeoutMs } = (await import(`${folderUrl}/attempt.ts`)) as typeof Attempt;
-    const timeoutMs = getAttemptTimeoutMs(SDK_TRANSPORTS);
-    const { LIVE_REFRESH: liveRefresh } = (await import(`${folderUrl}/connection.ts`)) as Partial<
-      typeof Connection
-    >;
-    workload = new Workload(slice, () => ({
-      machine: new ConnectionMachine(timeoutMs),
-      liveRefresh,
-    }));
+  prepare: async (slice: Slice, folderUrl: string, centrifugoKey: string | null): Promise<void> => {
+    const createDevice: CreateDevice =
+      centrifugoKey === null
+        ? await loadSdk(folderUrl)
+        : (options) => new CentrifugoDevice(options, centrifugoKey);
+    workload = new Workload(slice, createDevice);
     pauses.enable();
   },
   connect: (count: number, atOnce: number): Promise<void> => workload.connect(count, atOnce),
@@ -54,6 +49,19 @@ export interface Response {
   readonly id: number;
   readonly result?: unknown;
   readonly error?: string;
+}
+
+async function loadSdk(folderUrl: string): Promise<CreateDevice> {
+  const { ConnectionMachine } = (await import(
+    `${folderUrl}/connection-machine.ts`
+  )) as typeof Machine;
+  const { getAttemptTimeoutMs } = (await import(`${folderUrl}/attempt.ts`)) as typeof Attempt;
+  const timeoutMs = getAttemptTimeoutMs(SDK_TRANSPORTS);
+  const { LIVE_REFRESH: liveRefresh } = (await import(`${folderUrl}/connection.ts`)) as Partial<
+    typeof Connection
+  >;
+  return (options) =>
+    new Device({ ...options, machine: new ConnectionMachine(timeoutMs), liveRefresh });
 }
 
 async function respond({ id, name, args }: Request): Promise<Response> {

@@ -34,8 +34,12 @@ export class Generators {
     );
   }
 
-  /** Communities are dealt to the endpoints in turn. */
-  async prepare(all: readonly Community[], endpoints: readonly Endpoint[]): Promise<void> {
+  /** Communities are dealt to the endpoints in turn. With `centrifugoKey`, the devices are Centrifugo's clients. */
+  async prepare(
+    all: readonly Community[],
+    endpoints: readonly Endpoint[],
+    centrifugoKey?: string,
+  ): Promise<void> {
     const { generators } = this.#plan;
     const users = all.length * COMMUNITY_USERS;
     const remaining = all.map((community, i) => {
@@ -51,7 +55,7 @@ export class Generators {
     const folderUrl = getModuleUrl('clients/sdk/src/connection');
     await this.#call('prepare', (index) => {
       const communities = remaining.splice(0, sizes[index]);
-      return [{ communities, index, generators, users }, folderUrl];
+      return [{ communities, index, generators, users }, folderUrl, centrifugoKey ?? null];
     });
   }
 
@@ -102,4 +106,13 @@ export class Generators {
     });
     return Promise.all(calls);
   }
+}
+
+/** The last minute waits for the deliveries in flight, which can be its slowest. */
+export async function endMinute(
+  generators: Pick<Generators, 'finish' | 'observe'>,
+  isLast: boolean,
+): Promise<MergedObservations & { readonly lost: number }> {
+  const lost = isLast ? await generators.finish() : 0;
+  return { ...(await generators.observe()), lost };
 }

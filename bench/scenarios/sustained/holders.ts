@@ -1,14 +1,14 @@
 /** Starts the processes that hold the users' sockets when the node does not: edges, or the benchmark's relays. */
-import { fork } from 'node:child_process';
+import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getLaunch, withLaunch } from '../../../tests/harness/checkout.ts';
-import { spawnEdge } from '../edge.ts';
+import { getLaunch, getNodeArguments, withLaunch } from '../../../tests/harness/checkout.ts';
 import { withLibrary } from '../../load/libraries.ts';
 import { waitForReadyUrl } from '../../../tests/harness/ready-line.ts';
+import { LOAD_SETTINGS } from '../../../tests/harness/settings.ts';
 import type { ServerUnderLoad } from '../../load/server-process.ts';
 import type { Children } from './children.ts';
 import { FOLDER_VARIABLE } from './relay/link.ts';
@@ -53,6 +53,13 @@ export async function startEdges(
     });
   }
   return endpoints;
+}
+
+function spawnEdge(env: object): ChildProcess {
+  return spawn(process.execPath, [...getNodeArguments('tools/parley.ts'), 'start'], {
+    env: { ...process.env, ...LOAD_SETTINGS, PARLEY_ROLES: 'edge', ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
 }
 
 /** Returns the relays' WebSocket URLs, and the settings with which a node uses them. They listen once it has started. */

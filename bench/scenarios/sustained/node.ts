@@ -33,6 +33,7 @@ export interface SustainedOptions extends AgainstOptions, PlanOptions {
   readonly expired: number;
   readonly tlsKey?: TlsKey;
   readonly minutes: number;
+  readonly centrifugo?: boolean;
   readonly dataset?: string;
   readonly profile?: string;
   readonly heapSnapshot?: string;

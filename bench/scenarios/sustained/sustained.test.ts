@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { DEFAULT_USAGE, peakRatePerUser } from '../../../cli/capacity/usage-profile.ts';
 import { Histogram } from '../../load/histogram.ts';
+import { endMinute } from './generators.ts';
 import { describeLatency, findWorstP99Ms } from './latency.ts';
 import { mergeObservations, NO_COUNTS, subtractFields, type Observations } from './observations.ts';
 import { getRates } from './rates.ts';
-import { endMinute } from './sustained.ts';
 
 describe('a minute of the sustained benchmark', () => {
   function createStalledGenerators(): Parameters<typeof endMinute>[0] {

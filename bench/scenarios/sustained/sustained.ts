@@ -8,7 +8,8 @@ import { predictCores, type SustainedLoad } from '../../../cli/capacity/sustaine
 import type { Report } from '../../options.ts';
 import { finishProfiles, setRecording } from '../../load/profiles.ts';
 import { saveCosts } from './calibration.ts';
-import type { Generators } from './generators.ts';
+import { measureCentrifugo } from './centrifugo.ts';
+import { endMinute } from './generators.ts';
 import { measureHeaps, readCollections } from './heap-probe.ts';
 import { describeLatency, findWorstP99Ms, type Latency } from './latency.ts';
 import {
@@ -19,7 +20,6 @@ import {
   type Run,
   type SustainedOptions,
 } from './node.ts';
-import type { MergedObservations } from './observations.ts';
 import { getRates, MIXES, type Rates } from './rates.ts';
 import { measureRestart } from './restart.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits, type Sample } from './samples.ts';
@@ -39,6 +39,7 @@ interface Usage {
 }
 
 export function runSustained(options: SustainedOptions): Promise<Report> {
+  if (options.centrifugo) return measureCentrifugo(options);
   return options.saveCosts === undefined
     ? withNode(options, {}, measureRun)
     : saveCosts(options, options.saveCosts);
@@ -191,15 +192,6 @@ async function measureLoad(run: Run, perSecond: Rates, emptyCores?: number): Pro
     lost,
     minutes,
   };
-}
-
-/** The last minute waits for the deliveries in flight, which can be its slowest. */
-export async function endMinute(
-  generators: Pick<Generators, 'finish' | 'observe'>,
-  isLast: boolean,
-): Promise<MergedObservations & { readonly lost: number }> {
-  const lost = isLast ? await generators.finish() : 0;
-  return { ...(await generators.observe()), lost };
 }
 
 async function countThreads(

@@ -1,7 +1,7 @@
 /** Drives one generator's devices at fixed rates, however slowly the server responds, and counts what they observe. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alignDeadline } from '../../../core/align-deadline.ts';
-import { mapParallel } from '../../../tests/harness/users/accounts.ts';
+import { mapParallel, type Account } from '../../../tests/harness/users/accounts.ts';
 import {
   COMMUNITY_USERS,
   CONTACT_OFFSETS,
@@ -10,12 +10,12 @@ import {
   TYPING_MS,
 } from '../../load/community.ts';
 import { Histogram } from '../../load/histogram.ts';
-import { createTextGenerator } from '../../load/search-text.ts';
+import { generateText } from '../../load/words.ts';
 import type { Community, Conversation } from './dataset.ts';
-import { Device, type Cursor, type DeviceEvents } from './device.ts';
+import type { DeviceEvents, LoadDevice, SendMarker } from './device.ts';
 import { NO_COUNTS, type Causes, type Counts, type Observations } from './observations.ts';
 import { ACTIONS, type Mix, type Rates } from './rates.ts';
-import type { Endpoint, SessionOptions } from './session.ts';
+import type { Endpoint } from './session.ts';
 
 const TICK_MS = 5;
 const LATE_MS = 10_000;
@@ -24,7 +24,6 @@ const IN_FLIGHT_MS_MAX = 70_000;
 const REFRESHES_AT_ONCE = 64;
 /** A prime, so that a walk with this step visits every device before it repeats. */
 const STRIDE = 7919;
-const TEXT = createTextGenerator(MESSAGE_BYTES);
 
 export interface Slice {
   readonly communities: readonly (Community & { readonly endpoint: Endpoint })[];
@@ -43,10 +42,20 @@ export interface Load {
   readonly skipsOffline?: boolean;
 }
 
+export interface DeviceSetup {
+  readonly endpoint: Endpoint;
+  readonly account: Account;
+  readonly contacts: readonly string[];
+  readonly conversations: readonly Conversation[];
+  readonly events: DeviceEvents;
+}
+
+export type CreateDevice = (setup: DeviceSetup) => LoadDevice;
+
 interface Message {
   readonly sentMs: number;
   /** The online recipients who have not received it. */
-  readonly missing: Set<Device>;
+  readonly missing: Set<LoadDevice>;
 }
 
 export class Workload implements DeviceEvents {
@@ -54,23 +63,24 @@ export class Workload implements DeviceEvents {
   readonly #failures: Causes = {};
   readonly #retries: Causes = {};
   readonly #slice: Slice;
-  readonly #devices: readonly Device[];
+  readonly #devices: readonly LoadDevice[];
   readonly #undelivered = new Map<string, Message>();
   readonly #turns = { messages: 0, reconnects: 0, refreshes: 0, searches: 0 };
   #latencies = new Histogram();
-  #lastCommitted: { readonly device: Device; readonly word: string } | undefined;
+  #lastCommitted: { readonly device: LoadDevice; readonly word: string } | undefined;
   #connected = 0;
   #inFlight = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(slice: Slice, createSdkState: () => Pick<SessionOptions, 'machine' | 'liveRefresh'>) {
+  constructor(slice: Slice, createDevice: CreateDevice) {
     this.#slice = slice;
-    this.#devices = slice.communities.flatMap(({ online, endpoint }) =>
+    this.#devices = slice.communities.flatMap(({ online, directs, groups, endpoint }) =>
       online.map((account, i) => {
         const contacts = CONTACT_OFFSETS.map(
           (by) => online.at((i + by) % online.length)?.userId ?? '',
         );
-        return new Device({ endpoint, account, contacts, ...createSdkState(), events: this });
+        const conversations = [...directs, ...groups].filter((one) => one.online.includes(i));
+        return createDevice({ endpoint, account, contacts, conversations, events: this });
       }),
     );
   }
@@ -79,7 +89,7 @@ export class Workload implements DeviceEvents {
   async connect(count: number, atOnce: number): Promise<void> {
     await mapParallel(
       count - this.#connected,
-      () => (this.#devices[this.#connected++] as Device).connect(),
+      () => (this.#devices[this.#connected++] as LoadDevice).connect(),
       atOnce,
     );
   }
@@ -141,7 +151,7 @@ export class Workload implements DeviceEvents {
     };
   }
 
-  onMessage(device: Device, text: string, cursor: Cursor): void {
+  onMessage(device: LoadDevice, text: string, sendMarker: SendMarker): void {
     const word = text.slice(0, text.indexOf(' '));
     const message = this.#undelivered.get(word);
     if (message?.missing.delete(device) === true) {
@@ -149,8 +159,8 @@ export class Workload implements DeviceEvents {
       this.#counts.deliveries++;
       this.#latencies.add((performance.now() - message.sentMs) * 1000);
     }
-    device.sendMarker('delivered', cursor);
-    setTimeout(() => device.sendMarker('read', cursor), READ_AFTER_MS);
+    sendMarker('delivered');
+    setTimeout(() => sendMarker('read'), READ_AFTER_MS);
   }
 
   onPresence(users: number): void {
@@ -169,8 +179,8 @@ export class Workload implements DeviceEvents {
     countCause(this.#failures, cause);
   }
 
-  #getDevice(turn: number): Device {
-    return this.#devices[(turn * STRIDE) % this.#devices.length] as Device;
+  #getDevice(turn: number): LoadDevice {
+    return this.#devices[(turn * STRIDE) % this.#devices.length] as LoadDevice;
   }
 
   async #perform(action: keyof Rates, turn: number, load: Load): Promise<void> {
@@ -189,7 +199,7 @@ export class Workload implements DeviceEvents {
     }
   }
 
-  async #reconnect(device: Device): Promise<void> {
+  async #reconnect(device: LoadDevice): Promise<void> {
     while (device.isLive && device.hasRequests) await sleep(TICK_MS);
     if (!device.isLive) return;
     await device.connect();
@@ -206,14 +216,14 @@ export class Workload implements DeviceEvents {
     const { id, online, offlineMembers }: Conversation = pick(
       isGroup ? groups : directs.filter((direct) => direct.offlineMembers === offlinePeers),
     );
-    const members = online.map((i) => this.#devices[community * COMMUNITY_USERS + i] as Device);
-    const takesPart = (member: Device): boolean => member.isLive || !skipsOffline;
+    const members = online.map((i) => this.#devices[community * COMMUNITY_USERS + i] as LoadDevice);
+    const takesPart = (member: LoadDevice): boolean => member.isLive || !skipsOffline;
     const device = pick(members);
     if (!takesPart(device)) return;
     device.startTyping(id);
     await sleep(TYPING_MS);
     const word = `x${(turn * generators + index).toString(36).padStart(6, '0')}x`;
-    const text = `${word} ${TEXT.nextMessage()}`.slice(0, MESSAGE_BYTES);
+    const text = `${word} ${generateText(MESSAGE_BYTES)}`.slice(0, MESSAGE_BYTES);
     const missing = new Set(members.filter((member) => member !== device && takesPart(member)));
     if (missing.size > 0) this.#undelivered.set(word, { sentMs: performance.now(), missing });
     await device.send(id, text).catch((error: unknown) => {
@@ -225,7 +235,7 @@ export class Workload implements DeviceEvents {
     this.#lastCommitted = { device, word };
   }
 
-  async #search(device: Device, query: string): Promise<void> {
+  async #search(device: LoadDevice, query: string): Promise<void> {
     const { hits = [], incomplete } = await device.call<{ hits?: unknown[]; incomplete?: boolean }>(
       'Messages.Search',
       { query },
