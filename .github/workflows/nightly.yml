@@ -8,6 +8,9 @@ on:
     inputs:
       seed:
         description: The seed of a run to repeat. By default, each part chooses a new one.
+      release:
+        description: Run the long loops at full length, as a release requires.
+        type: boolean
 
 permissions:
   contents: read
@@ -40,11 +43,12 @@ jobs:
         env:
           PART: ${{ matrix.part }}/${{ strategy.job-total }}
           SEED: ${{ inputs.seed }}
+          RELEASE: ${{ inputs.release && '1' || '' }}
         run: |
           # Tests that switch to an unprivileged account must be able to read the checkout.
           sudo chmod o+x "$HOME"
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" .ci/nightly --part "$PART" --state nightly.json ${SEED:+--seed "$SEED"}
+          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" .ci/nightly --part "$PART" --state nightly.json ${SEED:+--seed "$SEED"} ${RELEASE:+--release}
       - name: Collect the regenerated tables
         if: ${{ !cancelled() }}
         run: git diff >regenerated.patch

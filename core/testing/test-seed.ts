@@ -1,3 +1,5 @@
+import { scaleSoakLoop } from './soak.ts';
+
 /**
  * The seed of all randomized tests. The nightly run sets `TEST_SEED` to a new value and prints it. To reproduce a failure,
  * set the same value. Tests that replay a particular scenario use a literal seed instead.
@@ -15,9 +17,9 @@ export function deriveSeed(base: number): number {
   return base + (TEST_SEED - 1) * SEEDS_PER_RUN;
 }
 
-/** Returns this run's replacements for the seeds 1 to `count`. */
+/** Returns this run's replacements for the seeds 1 to `count`. The soak tier scales `count`. */
 export function deriveSeeds(count: number): number[] {
-  return Array.from({ length: count }, (_, i) => deriveSeed(i + 1));
+  return Array.from({ length: scaleSoakLoop(count, 'seeds') }, (_, i) => deriveSeed(i + 1));
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The operator's procedures. They use only the commands that the manual describes. */
 import assert from 'node:assert/strict';
+import { scaleLoop } from '../../core/testing/soak.ts';
 import { waitForNewestLevel } from '../upgrade/upgrade-steps.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 import type { Tolerance } from './differences.ts';
@@ -173,30 +174,33 @@ const SHRINK: Step = {
 /** The restore step creates its own backup. */
 export const STANDARD_ORDER: readonly Step[] = [UPGRADE, MIGRATE, GROW, SPLIT, RESTORE, SHRINK];
 
-/** Returns every step in a valid order. Splits, backups and full restores can happen at any time after the upgrade. */
+/**
+ * Returns steps in a valid order: every step at full length, and otherwise two besides those that build the cluster.
+ * Splits, backups and full restores can happen at any time after the upgrade.
+ */
 export function pickOrder(random: () => number): Step[] {
   const drawSeed = (): number => Math.floor(random() * 2 ** 31);
   const ontoFewer = createDrillStep(drawSeed(), random() < 0.5 ? 1 : GROWN_NODES - 1);
-  const order = [
-    UPGRADE,
-    MIGRATE,
-    GROW,
-    ...(random() < 0.5 ? [SHRINK, GROW, ontoFewer] : [ontoFewer, GROW, SHRINK]),
-  ];
-  for (const step of [SPLIT, SPLIT, BACK_UP, createDrillStep(drawSeed())])
-    order.splice(1 + Math.floor(random() * order.length), 0, step);
+  const resizes = random() < 0.5 ? [SHRINK, GROW, ontoFewer] : [ontoFewer, GROW, SHRINK];
+  const order = [UPGRADE, MIGRATE, GROW, ...resizes.slice(0, scaleLoop(resizes.length))];
+  const others = [SPLIT, SPLIT, BACK_UP, createDrillStep(drawSeed())];
+  const count = scaleLoop(others.length);
+  while (others.length > count) others.splice(Math.floor(random() * others.length), 1);
+  for (const step of others) order.splice(1 + Math.floor(random() * order.length), 0, step);
   return order;
 }
 
-/** Returns one restore per seed: three on a standalone server, two on four nodes, and the rest on one migrated node. */
+/** Returns one restore per seed: three in ten on a standalone server, two in ten on four nodes, and the rest on one migrated node. */
 export function listRestoreDrills(seeds: readonly number[]): Step[] {
   const drills = seeds.map((seed) => createDrillStep(seed));
+  const standalone = Math.ceil((drills.length * 3) / 10);
+  const grown = Math.ceil((drills.length * 2) / 10);
   return [
     UPGRADE,
-    ...drills.slice(0, 3),
+    ...drills.slice(0, standalone),
     MIGRATE,
-    ...drills.slice(3, -2),
+    ...drills.slice(standalone, -grown),
     GROW,
-    ...drills.slice(-2),
+    ...drills.slice(-grown),
   ];
 }

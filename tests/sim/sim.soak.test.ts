@@ -1,3 +1,4 @@
+// @differs many-shards.full.test.ts
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';

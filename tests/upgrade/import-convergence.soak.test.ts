@@ -1,3 +1,4 @@
 // @requires git-history
 // @no-rerun
+// @differs
 import './import-convergence.full.test.ts';

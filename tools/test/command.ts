@@ -81,11 +81,11 @@ export function printError(error: unknown): void {
 
 /**
  * Single-server tests often wait for timers, so running one more job than there are cores keeps the cores busy. In the
- * slower tiers, always running an extra job would starve the clusters and browsers. In every tier, a further job starts
- * while the CPU is idle.
+ * slower tiers, always running an extra job would starve the clusters and browsers. In every tier, further jobs start
+ * while the CPU is idle. They are bounded, because waiting jobs can all become busy at once.
  */
 function getConcurrency(tier: Tier): Concurrency {
   const cores = Math.min(JOBS_MAX - 1, availableParallelism());
   const limit = tier === 'default' ? cores + 1 : cores;
-  return limit < JOBS_MAX ? { limit, untilIdle: untilCpuIdle } : { limit };
+  return { limit, idleLimit: Math.min(JOBS_MAX, 2 * limit), untilIdle: untilCpuIdle };
 }

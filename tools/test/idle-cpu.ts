@@ -3,8 +3,10 @@ import { cpus } from 'node:os';
 
 const SAMPLE_MS = 3000;
 const IDLE_CORES_MIN = 0.5;
+/** Enough for a job that starts a cluster and a browser. */
+const FREE_BYTES_MIN = 3 * 2 ** 30;
 
-/** Resolves once a sample shows that half a core is idle, or when the signal is aborted. */
+/** Resolves once a sample shows that half a core is idle and memory is available, or when the signal is aborted. */
 export function untilCpuIdle(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     let before = readIdleMs();
@@ -14,7 +16,8 @@ export function untilCpuIdle(signal: AbortSignal): Promise<void> {
     };
     const timer = setInterval(() => {
       const now = readIdleMs();
-      if (now - before >= IDLE_CORES_MIN * SAMPLE_MS) finish();
+      const isIdle = now - before >= IDLE_CORES_MIN * SAMPLE_MS;
+      if (isIdle && process.availableMemory() >= FREE_BYTES_MIN) finish();
       before = now;
     }, SAMPLE_MS);
     signal.addEventListener('abort', finish, { once: true });

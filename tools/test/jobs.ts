@@ -9,7 +9,9 @@ export interface Job {
 
 export interface Concurrency {
   readonly limit: number;
-  /** Resolves when there is spare CPU capacity, or when the signal is aborted. */
+  /** The most jobs that run at a time while the machine is idle. */
+  readonly idleLimit?: number;
+  /** Resolves when there is spare capacity, or when the signal is aborted. */
   readonly untilIdle?: (signal: AbortSignal) => Promise<void>;
 }
 
@@ -33,11 +35,12 @@ function getJobName({ path, kind, group }: TestFile): string {
 
 /**
  * Runs up to `limit` jobs at a time. Jobs that hold the same lock never run concurrently. If `untilIdle` is given, an
- * additional job starts each time it resolves. The `later` jobs join the front of the queue when they arrive.
+ * additional job starts each time it resolves, up to `idleLimit`. The `later` jobs join the front of the queue when
+ * they arrive.
  */
 export async function runJobs(
   jobs: readonly Job[],
-  { limit, untilIdle }: Concurrency,
+  { limit, idleLimit = limit, untilIdle }: Concurrency,
   run: (job: Job) => Promise<void>,
   later?: Promise<readonly Job[]>,
 ): Promise<void> {
@@ -57,7 +60,7 @@ export async function runJobs(
     const next = waiting.find((job) => !locks(job).some((lock) => held.has(lock)));
     if (next === undefined || running.size >= limit) {
       const waited = new AbortController();
-      const mayAddOne = next !== undefined && running.size === limit;
+      const mayAddOne = next !== undefined && running.size < idleLimit;
       const idle = mayAddOne && untilIdle ? [untilIdle(waited.signal).then(() => true)] : [];
       const isIdle = await Promise.race([...running.values(), ...arrivals, ...idle]);
       waited.abort();

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Job } from './jobs.ts';
-import { MLS_VECTORS } from './requirements.ts';
 import type { Kind, TestFile } from './test-files.ts';
 
 /** Mocha does nothing if it is started through a symlink, which this resolves. */
@@ -65,14 +64,20 @@ export interface MochaOptions {
   readonly root: string;
   readonly signal: AbortSignal;
   readonly env?: Readonly<Record<string, string>>;
+  /** Tests whose full title contains one of the returned strings do not run. */
+  readonly listOmitted?: (job: Job) => readonly string[];
 }
 
-export async function runMocha(job: Job, { root, signal, env }: MochaOptions): Promise<JobResult> {
+export async function runMocha(
+  job: Job,
+  { root, signal, env, listOmitted }: MochaOptions,
+): Promise<JobResult> {
+  const omitted = listOmitted?.(job) ?? [];
   const began = performance.now();
   const folder = mkdtempSync(join(tmpdir(), 'parley-job-'));
   const [reportFile, violationsFile] = [join(folder, 'report.json'), join(folder, 'violations')];
   // Use a separate process group, so that any processes the job leaves behind can be killed.
-  const child = spawn(process.execPath, buildMochaArguments(job, reportFile), {
+  const child = spawn(process.execPath, buildMochaArguments(job, reportFile, omitted), {
     cwd: root,
     env: {
       ...process.env,
@@ -84,7 +89,6 @@ export async function runMocha(job: Job, { root, signal, env }: MochaOptions): P
       PARLEY_ELECTION_TIMEOUT_MS: '1000',
       // The default depends on the machine.
       PARLEY_GATEWAY_THREADS: '1',
-      MLS_VECTORS,
       SOAK: job.kind === 'soak' ? '1' : '',
       VIOLATIONS_FILE: violationsFile,
     },
@@ -152,13 +156,19 @@ function findPath(job: Job, absolutePath: string | undefined): string | undefine
   return job.files.find(({ path }) => absolutePath?.endsWith(`/${path}`))?.path;
 }
 
-function buildMochaArguments({ kind, files }: Job, reportFile: string): string[] {
+function buildMochaArguments(
+  { kind, files }: Job,
+  reportFile: string,
+  omitted: readonly string[],
+): string[] {
+  const pattern = omitted.map((title) => title.replace(/[^\w ]/g, '\\$&')).join('|');
   return [
     ...['--unhandled-rejections=strict', '--disable-warning=ExperimentalWarning', MOCHA],
     ...['--config', CONFIG, '--exit', '--timeout', String(LIMITS[kind].testMs)],
     ...['--reporter', 'json', '--reporter-option', `output=${reportFile}`],
     ...['--require', PROPERTY_SEED],
     ...(kind === 'unit' ? ['--require', IN_MEMORY_ONLY] : []),
+    ...(omitted.length > 0 ? ['--grep', pattern, '--invert'] : []),
     ...files.map(({ path }) => path),
   ];
 }

@@ -1,21 +1,29 @@
 /** A nightly run and its saved progress, from which it resumes or reruns its failures. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { scaleLoop } from '../../core/testing/soak.ts';
 import { isInProcess, toDurations, type Durations } from './durations.ts';
-import { planJobs } from './jobs.ts';
+import { planJobs, type Job } from './jobs.ts';
+import { listOmittedTitles, omitRepeatedFiles, type Rotation } from './rotation.ts';
 import { findTestFiles, TIERS, type Kind, type TestFile } from './test-files.ts';
 import { runTests, type Outcome, type RunOptions } from './test-run.ts';
 
 /** The stages do not overlap, because a soak file shares downloads and build folders with its full-tier version. */
 const STAGES: readonly (readonly Kind[])[] = [TIERS.default.kinds, ['full'], ['soak']];
+/** The seeds of the notification models at full length. The environment overrides them. */
+const MODEL_SEEDS = { PUSH_MODEL_SEEDS: 100, EMAIL_MODEL_SEEDS: 200 };
 
 export type Status = Outcome | 'pending';
 
 export interface NightlyState {
   readonly seed: number;
+  /** Set if every loop runs at full length, and no tests take turns. */
+  readonly isRelease?: boolean;
+  /** Set if the run is a part of the rotation. */
+  readonly rotation?: Rotation;
   /** Each file's results, oldest first. */
   readonly files: Record<string, FileResult[]>;
-  /** Kept here until the run ends, because a change to durations.json would move files between the parts. */
+  /** Kept here, because a change to durations.json would move files between the parts of `--part`. */
   durations?: Durations;
 }
 
@@ -61,7 +69,14 @@ export async function runNightly(
   options: NightlyOptions,
 ): Promise<boolean> {
   const { stateFile, commit, print, signal } = options;
-  const env = { TEST_SEED: String(state.seed) };
+  const { seed, isRelease = false } = state;
+  const env: Record<string, string> = {
+    TEST_SEED: String(seed),
+    FULL_LENGTH: isRelease ? '1' : '',
+  };
+  for (const [name, count] of Object.entries(MODEL_SEEDS))
+    env[name] = process.env[name] || String(scaleLoop(count, isRelease));
+  const listOmitted = (job: Job): string[] => (isRelease ? [] : listOmittedTitles(job, seed));
   const onOutcome = ({ path }: TestFile, outcome: Outcome, hasViolation = false): void => {
     const results = state.files[path] ?? [];
     const isUnfixed = results.some(
@@ -73,20 +88,27 @@ export async function runNightly(
     saveState(stateFile, state);
   };
   const sizes = new Map(
-    planJobs(findTestFiles(options.root)).map((job) => [job.name, job.files.length]),
+    planJobs(omitRepeatedFiles(findTestFiles(options.root))).map((job) => [
+      job.name,
+      job.files.length,
+    ]),
   );
   const onJobPassed: RunOptions['onJobPassed'] = (job, result) => {
+    // The recorded durations are those of the short loops.
+    if (isRelease) return;
     // A run of some of a module's files does not measure the module.
-    if (isInProcess(job) && job.files.length !== sizes.get(job.name)) return;
+    if (isInProcess(job) && job.files.length < (sizes.get(job.name) ?? 0)) return;
     state.durations = { ...state.durations, ...toDurations(job, result) };
     options.onJobPassed?.(job, result);
   };
   saveState(stateFile, state);
   print(`Seed ${state.seed}, commit ${commit}, files to run: ${files.length}`);
+  if (state.rotation)
+    print(`Part ${state.rotation.part} of ${state.rotation.parts} in the rotation`);
   for (const kinds of STAGES) {
     const stage = files.filter(({ kind }) => kinds.includes(kind));
     if (stage.length > 0 && !signal.aborted)
-      await runTests(stage, { ...options, env, onOutcome, onJobPassed });
+      await runTests(stage, { ...options, env, listOmitted, onOutcome, onJobPassed });
   }
   printSummary(state, print);
   return listPaths(state, 'failed', 'pending').length === 0;

@@ -18,6 +18,13 @@ import { planJobs } from './jobs.ts';
 import { createState, listPaths, readState, runNightly, type NightlyState } from './nightly-run.ts';
 import { chooseInstallScope, listMissingNames } from './requirements.ts';
 import { Retries } from './retries.ts';
+import {
+  advanceRotation,
+  FIRST_PART,
+  omitRepeatedFiles,
+  planPart,
+  TURN_CYCLE,
+} from './rotation.ts';
 import { findTestFiles, selectTestFiles, TIERS, type TestFile } from './test-files.ts';
 import type { RunOptions } from './test-run.ts';
 
@@ -34,6 +41,7 @@ interface Part {
 interface Flags extends RunFlags {
   readonly seed?: number;
   readonly part?: Part;
+  readonly release?: true;
   readonly changed?: true;
   readonly resume?: true;
   readonly failed?: true;
@@ -50,9 +58,10 @@ interface Plan {
 
 const program = createCommand('.ci/nightly')
   .description(
-    'Run every test tier, including soak, with a new seed. Stop it at any time with Ctrl-C.',
+    'Run the next part of the tests, from every tier, with a new seed. Stop it at any time with Ctrl-C.',
   )
-  .argument('[path...]', 'test files or folders (default: the whole repository)')
+  .argument('[path...]', 'test files or folders (default: the next part in rotation)')
+  .option('--release', 'run every test, with the long loops at full length')
   .option('--seed <number>', 'use this seed instead of a new one', parseSeed)
   .option(
     '--part <n/count>',
@@ -106,11 +115,11 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
       throw new Error(
         `The run saved in ${stateFile} has not passed. Continue it with --resume or --failed, discard it with --restart, or save the new run elsewhere with --state.`,
       );
-    plan = planNewRun(
-      flags.changed ? selectChanged(requested, options) : requested,
-      flags,
-      options,
-    );
+    const files = omitRepeatedFiles(flags.changed ? selectChanged(requested, options) : requested);
+    const isRotating = args.length === 0 && !flags.changed && !flags.part && !flags.release;
+    plan = isRotating
+      ? planNextPart(files, saved, flags, options)
+      : planNewRun(files, flags, options);
   }
   if (flags.list) {
     for (const { path } of plan.files) options.print(path);
@@ -125,8 +134,6 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
     stateFile,
     commit,
   });
-  if (isPassed && all.every(({ path }) => path in plan.state.files))
-    saveDurations(plan.state.durations ?? {});
   process.exitCode = isPassed ? 0 : 1;
 }
 
@@ -143,13 +150,35 @@ function planNewRun(requested: readonly TestFile[], flags: Flags, { durations }:
   const jobs = splitJobs(planJobs(requested), count, durations)[number - 1]?.jobs ?? [];
   if (jobs.length === 0) throw new Error(`Part ${number}/${count} has no tests. Use fewer parts.`);
   const files = jobs.flatMap((job) => job.files);
-  // The gate uses seed 1.
-  return { files, state: createState(files, flags.seed ?? randomInt(2, SEED_MAX + 1)) };
+  const state = createState(files, flags.seed ?? drawSeed(randomInt(TURN_CYCLE)));
+  return { files, state: { ...state, isRelease: flags.release === true } };
+}
+
+/** The rotation advances only after a part has passed. */
+function planNextPart(
+  requested: readonly TestFile[],
+  saved: NightlyState | undefined,
+  flags: Flags,
+  { durations }: RunOptions,
+): Plan {
+  let next = saved?.rotation ?? FIRST_PART;
+  if (saved?.rotation && listPaths(saved, 'pending', 'failed').length === 0)
+    next = advanceRotation(saved.rotation, Object.keys(saved.files));
+  const { files, rotation } = planPart(requested, next, durations);
+  const state = createState(files, flags.seed ?? drawSeed(rotation.round));
+  return { files, state: { ...state, rotation } };
+}
+
+/** The seed's last digit selects the tests that take turns, so that --seed repeats them. The gate uses seed 1. */
+function drawSeed(turn: number): number {
+  return randomInt(1, SEED_MAX / TURN_CYCLE) * TURN_CYCLE + (turn % TURN_CYCLE);
 }
 
 function planSavedRun(requested: readonly TestFile[], state: NightlyState, flags: Flags): Plan {
   if (flags.seed !== undefined && flags.seed !== state.seed)
     throw new Error(`The saved run has seed ${state.seed}. Remove --seed, or start a new run.`);
+  if (flags.release && !state.isRelease)
+    throw new Error('The saved run is not a release run. Remove --release, or start a new run.');
   const paths = [
     ...(flags.resume ? listPaths(state, 'pending') : []),
     ...(flags.failed ? listPaths(state, 'failed') : []),

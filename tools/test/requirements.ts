@@ -12,9 +12,6 @@ const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/go
 const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
 const GATE_SCOPE = ['cc', 'chromium', 'curl', 'namespaces', 'openssl', 'python'];
 
-export const MLS_VECTORS: string =
-  process.env['MLS_VECTORS'] ?? join(ROOT, '../shared/mls-vectors');
-
 export const HERMES_OPENSSL: string = join(ROOT, '.parley/openssl');
 
 export interface Requirement {
@@ -92,7 +89,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   maven: createProgramRequirement('mvn --version', 'apt-get install maven'),
   minio: createProgramRequirement('minio --version', 'install minio-server from conda-forge'),
   'mls-vectors': {
-    isMet: () => existsSync(MLS_VECTORS),
+    isMet: () => existsSync(process.env['MLS_VECTORS'] ?? ''),
     fix: 'set MLS_VECTORS to a folder with the test vectors of mlswg/mls-implementations',
     optionalInCi: 'the vectors are third-party data that this repository does not contain',
   },

@@ -91,18 +91,18 @@ describe('test jobs', () => {
     });
   });
 
-  it('add exactly one extra job while the CPU is idle', async () => {
+  it('are added while the CPU is idle, up to a second limit', async () => {
     const files = [0, 1, 2, 3, 4, 5].map((i) => parseTestFile(`${i}.sys.test.ts`, ''));
     const peakWith = async (untilIdle: () => Promise<void>): Promise<number> => {
       let [running, peak] = [0, 0];
-      await runJobs(planJobs(files), { limit: 2, untilIdle }, async () => {
+      await runJobs(planJobs(files), { limit: 2, idleLimit: 4, untilIdle }, async () => {
         peak = Math.max(peak, ++running);
         await nextTurn();
         running--;
       });
       return peak;
     };
-    assert.equal(await peakWith(() => Promise.resolve()), 3);
+    assert.equal(await peakWith(() => Promise.resolve()), 4);
     assert.equal(await peakWith(() => new Promise(() => undefined)), 2);
   });
 });

@@ -32,10 +32,13 @@ export interface TestFile {
   readonly hasNoRerun: boolean;
   /** True for end-to-end test files, unless they have `@no-rerun`. */
   readonly isRerunnable: boolean;
+  /** The test files that this soak file imports, except those that `@differs` applies to. */
+  readonly replaces: readonly string[];
 }
 
 const ANNOTATION = /^\/\/ @(\S+) *(.*)$/;
-const ANNOTATIONS = ['requires', 'group', 'lock', 'no-rerun', 'gate', 'covers'];
+const ANNOTATIONS = ['requires', 'group', 'lock', 'no-rerun', 'gate', 'covers', 'differs'];
+const IMPORTED_TEST = /(?<=^import ').*\.test\.ts(?=';)/gm;
 /** Colocated tests, simulations and fuzzing are deterministic, regardless of their tier. */
 const END_TO_END = /^tests\/(?!sim\/|fuzz\/)/;
 const NOT_SOURCE = /^(node_modules|dist|dist-test|\..*)$/;
@@ -78,6 +81,8 @@ export function parseTestFile(path: string, text: string): TestFile {
     );
   if ((annotations.has('gate') || annotations.has('covers')) && kind !== 'full')
     throw new Error(`${path}: @gate and @covers apply only to *.full.test.ts files. Remove them.`);
+  const differing = annotations.get('differs');
+  const imported = kind === 'soak' && differing?.length !== 0 ? text.match(IMPORTED_TEST) : null;
   return {
     path,
     kind,
@@ -89,6 +94,9 @@ export function parseTestFile(path: string, text: string): TestFile {
     hasNoRerun: annotations.has('no-rerun'),
     isRerunnable:
       (kind === 'sys' || kind === 'full') && END_TO_END.test(path) && !annotations.has('no-rerun'),
+    replaces: (imported ?? [])
+      .filter((name) => !differing?.includes(posix.basename(name)))
+      .map((name) => posix.join(posix.dirname(path), name)),
   };
 }
 

@@ -152,6 +152,8 @@ async function runAndPrint(job: Job, options: RunOptions): Promise<JobResult | u
   const status = failures.length === 0 ? 'ok  ' : 'FAIL';
   const count = String(passed + failures.length).padStart(4);
   print(`${status} ${seconds.toFixed(1).padStart(6)} s ${count} tests  ${job.name}`);
+  for (const title of options.listOmitted?.(job) ?? [])
+    print(indent(`NOTE Left for another run: ${title}`));
   for (const note of output.match(/^NOTE .*/gm) ?? []) print(indent(note));
   for (const { title, detail } of failures)
     print(`\n${indent(`${title}\n${detail.slice(0, DETAIL_CHARS_MAX)}`)}\n`);

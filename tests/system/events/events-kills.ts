@@ -12,7 +12,7 @@ import { json } from 'node:stream/consumers';
 import { createClient } from '@connectrpc/connect';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
-import { IS_SOAK } from '../../../core/testing/soak.ts';
+import { IS_SOAK, scaleLoop } from '../../../core/testing/soak.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { TopicsService } from '../../../proto/gen/parley/events/v1/events_pb.ts';
 import {
@@ -36,7 +36,7 @@ export interface ExtraConsumer {
   listEvents(): Promise<readonly ReceivedEvent[]>;
 }
 
-export const KILLS: number = Number(process.env['KILLS'] ?? (IS_SOAK ? 15 : 2));
+export const KILLS: number = Number(process.env['KILLS'] ?? (IS_SOAK ? scaleLoop(15) : 2));
 export const KILL_TEST_SETTINGS: Readonly<Record<string, string>> = {
   PARLEY_REQUEST_RATE: '1000000',
   PARLEY_WEBHOOK_PRIVATE: 'on',

@@ -1,2 +1,3 @@
 // @no-rerun
+// @differs
 import './convergence.full.test.ts';

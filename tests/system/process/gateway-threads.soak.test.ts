@@ -1,4 +1,5 @@
 // @no-rerun
+// @differs
 /** Repeats the conformance, revocation and rate-limit tests on servers with three gateway threads. */
 import { before } from 'mocha';
 import '../../revocation/one-node.full.test.ts';

@@ -20,8 +20,6 @@ import { toBase64 } from '../media/bytes.ts';
 import { Groups } from './group.ts';
 import { checkTree } from './tree-check.ts';
 
-const FOLDER = process.env['MLS_VECTORS'] ?? '../shared/mls-vectors';
-
 const groups = Groups.open();
 
 describe('the public MLS test vectors', () => {
@@ -220,7 +218,9 @@ async function runPassiveClient(each: PassiveClient): Promise<void> {
 }
 
 function loadVectors<T>(name: string): T[] {
-  const packed = readFileSync(join(FOLDER, `${name}.json.gz`));
+  const folder = process.env['MLS_VECTORS'];
+  assert.ok(folder, 'Set MLS_VECTORS to the folder that contains the test vectors.');
+  const packed = readFileSync(join(folder, `${name}.json.gz`));
   return JSON.parse(gunzipSync(packed).toString()) as T[];
 }
 
