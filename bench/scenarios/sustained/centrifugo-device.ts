@@ -62,8 +62,7 @@ export class CentrifugoDevice implements LoadDevice {
   }
 
   async send(channel: string, text: string): Promise<void> {
-    await this.#connected;
-    await this.#request({ publish: { channel, data: { text } } });
+    await this.#requestWhenLive({ publish: { channel, data: { text } } });
   }
 
   async #open(): Promise<void> {
@@ -113,11 +112,16 @@ export class CentrifugoDevice implements LoadDevice {
     if (error !== undefined) throw new TypeError(error.message);
   }
 
+  /** A live device writes in the same tick, so that a reconnect sees the request and waits for it. */
+  async #requestWhenLive(command: object): Promise<void> {
+    if (!this.isLive) await this.#connected;
+    if (!this.isLive) throw new TypeError('CLOSED');
+    await this.#request(command);
+  }
+
   #notify(command: object): void {
     const { events } = this.#setup;
-    this.#connected
-      ?.then(() => this.#request(command))
-      .catch((error: Error) => events.onFailure(error.message));
+    this.#requestWhenLive(command).catch((error: Error) => events.onFailure(error.message));
   }
 
   #write(frame: object): void {

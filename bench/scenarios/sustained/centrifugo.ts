@@ -36,7 +36,7 @@ const SETTINGS = {
 };
 
 export async function measureCentrifugo(options: SustainedOptions): Promise<Report> {
-  const version = readVersion();
+  checkInstalled();
   const plan = planProcesses(options, readSocketLimits());
   const key = randomUUID();
   const servers = new Children('Centrifugo process');
@@ -52,7 +52,7 @@ export async function measureCentrifugo(options: SustainedOptions): Promise<Repo
     await generators.connect();
     process.stderr.write(`Connected ${options.users} users\n`);
     const load = await measureLoad(generators, servers.pids, options);
-    return { version, processes: ports.length, generators: plan.generators, ...load };
+    return { processes: ports.length, generators: plan.generators, ...load };
   };
   try {
     return await Promise.race([work(), generators.children.failure, servers.failure]);
@@ -62,9 +62,9 @@ export async function measureCentrifugo(options: SustainedOptions): Promise<Repo
   }
 }
 
-function readVersion(): string {
+function checkInstalled(): void {
   try {
-    return execFileSync('centrifugo', ['version'], { encoding: 'utf8' }).trim();
+    execFileSync('centrifugo', ['version']);
   } catch (cause) {
     throw new TypeError('centrifugo is not on the PATH: see bench/README.md to install it', {
       cause,
