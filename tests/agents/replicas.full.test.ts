@@ -142,8 +142,8 @@ describe('an agent with two replicas', function () {
         code.flatMap((part) => part.trim().split('\n')),
         lines,
       );
-      const item = await answer('item', ['- ```js\n', lines.join('\n'), '\n```']);
-      assert.deepEqual(item.join('\n').split('\n').slice(1), lines);
+      const item = await answer('item', ['- ```js\n  ', lines.join('\n  '), '\n  ```']);
+      assert.deepEqual(item.join('\n').match(/\*\*line\*\* \d+/g), lines);
       const prose = await answer('prose', ['Start with ```\n', lines.join('\n')]);
       assert.match(prose[0] ?? '', /^Start with ```\n/);
       assert.match((await answer('bold', [lines.join('\n')])).join(), /1499$/);
