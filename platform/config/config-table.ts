@@ -1036,6 +1036,10 @@ export const CONFIG_TABLE = {
     ['off', 'on'],
     'Whether push endpoints may use loopback addresses, private network addresses and unencrypted HTTP. Users supply these endpoints. Use `on` for a self-hosted UnifiedPush server on the same network.',
   ),
+  pushEncryptedSender: choice(
+    ['off', 'on'],
+    'Whether iOS and Android notifications name the sender of an end-to-end encrypted DM. With `on`, Apple and Google can read that name. The setting does not apply to groups, calls, named applications or devices whose `preview` is `none`.',
+  ),
   pushTrace: choice(
     ['on', 'off'],
     'Whether to keep the outcome of every push notification in PostgreSQL for 7 days. With `off`, `parley push trace` shows only failures and the newest notifications of unread conversations.',

@@ -54,6 +54,7 @@ interface NotifierDependencies {
   readonly ids: PushIds;
   readonly live: LiveUsers;
   readonly clock: Clock;
+  readonly namesEncryptedSender?: boolean;
 }
 
 interface Plan {
@@ -257,7 +258,7 @@ export class Notifier {
     sends: readonly (Addressed | DecidedCandidate)[],
   ): Promise<readonly (readonly [Addressed, PushMessage])[]> {
     if (sends.length === 0) return [];
-    const { people, counts, ids, clock } = this.#deps;
+    const { people, counts, ids, clock, namesEncryptedSender } = this.#deps;
     const messages = sends.filter((one) => 'decision' in one);
     const named = messages.flatMap((one) => [
       getShownSender(one),
@@ -286,7 +287,7 @@ export class Notifier {
         return [one, { ...buildReadPush(conversation, sequence, badge), ...icon }];
       const { found, message, member, person, target, isMention } = one;
       const context = {
-        ...{ conversation, message, isMention, badge, nowMs },
+        ...{ conversation, message, isMention, badge, nowMs, namesEncryptedSender },
         isGroup: found.notice.kind === 'group',
         name: getGroupTitle(found.notice, user, names),
         sender: names.get(getShownSender(one)) ?? '',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { getCodec } from '../../proto/codec.ts';
 import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { PushMessage } from './contract.ts';
+import type { PushMessage, PushTarget } from './contract.ts';
 import { encodePayload } from './providers/payload.ts';
 import { buildPushMessage, type MessageContext } from './push-content.ts';
 
@@ -135,6 +135,26 @@ describe('notification content', () => {
       [isNamed('sender', false), isNamed('none', true), isNamed('sender', true, true)],
       [false, false, false],
     );
+  });
+
+  it('names the sender of an encrypted DM to Apple and Google only if the operator allows it', () => {
+    const message = messages.decode(messages.encode({ content: { sealed: { countable: true } } }));
+    const build = (target: Partial<PushTarget>, more: Partial<MessageContext> = {}): string[] => {
+      const context = createContext('', { message, namesEncryptedSender: true, ...more });
+      return getTitleAndBody(
+        buildPushMessage(context, { preview: 'full', provider: 'apns', ...target }),
+      );
+    };
+    for (const named of [build({}), build({ provider: 'fcm', preview: 'sender' })])
+      assert.deepEqual(named, ['Ana', '']);
+    for (const hidden of [
+      build({}, { namesEncryptedSender: false }),
+      build({}, { isGroup: true, name: 'Climbing' }),
+      build({ preview: 'none' }),
+      build({ application: 7 }),
+      build({ provider: 'unified' }),
+    ])
+      assert.deepEqual(hidden, ['', '']);
   });
 
   it('shows long text on one line, truncated at a character boundary', () => {

@@ -24,6 +24,8 @@ export interface MessageContext {
   readonly badge: number | undefined;
   readonly count: number;
   readonly nowMs: number;
+  /** Whether the operator lets Apple and Google read who sent an encrypted DM. */
+  readonly namesEncryptedSender?: boolean | undefined;
 }
 
 const PREVIEW_CODE_POINTS = 160;
@@ -35,14 +37,19 @@ const previews = new WeakMap<object, Map<object, string>>();
 
 export function buildPushMessage(
   context: MessageContext,
-  { preview }: Pick<PushTarget, 'preview'>,
+  { preview, provider, application }: Pick<PushTarget, 'preview'> & Partial<PushTarget>,
 ): PushMessage {
   const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = context;
   const text = preview === 'full' ? markDirection(buildPreview(context)) : '';
   const conversationId = toConversationId(conversation);
-  // Do not reveal anything about end-to-end encrypted messages to push providers.
+  // By default, reveal nothing about end-to-end encrypted messages to push providers.
   const isSealed = message.content?.sealed !== undefined;
   const isNamed = preview !== 'none' && !isSealed;
+  const senderName = isSealed && !isGroup && preview !== 'none' ? sender : '';
+  // The system displays these notifications without running the app, so the name must be in the title.
+  const isMobile = provider === 'apns' || provider === 'fcm';
+  const revealsSender = context.namesEncryptedSender && isMobile && application === undefined;
+  const hiddenTitle = revealsSender ? senderName : '';
   const withSender = text === '' ? sender : prefixSender(sender, text);
   const inGroup = context.reminderText === undefined ? withSender : text;
   return {
@@ -53,8 +60,8 @@ export function buildPushMessage(
     badge,
     count: context.count,
     ...(context.language && { language: context.language }),
-    ...(isSealed && !isGroup && preview !== 'none' && { senderName: sender }),
-    title: !isNamed ? '' : isGroup ? name || sender : sender,
+    ...(senderName && { senderName }),
+    title: !isNamed ? hiddenTitle : isGroup ? name || sender : sender,
     body: !isNamed ? '' : isGroup && name !== '' ? inGroup : text,
     data: {
       conversationId,

@@ -39,7 +39,7 @@ import { createOwnProvider } from './providers/own-provider.ts';
 import { decodeTextFile } from '../../core/decode-text.ts';
 
 const SETTINGS = [
-  ...['publicUrl', 'pushContact', 'pushPrivate', 'pushTrace', 'pushCanary'],
+  ...['publicUrl', 'pushContact', 'pushPrivate', 'pushTrace', 'pushCanary', 'pushEncryptedSender'],
   ...['apnsUrl', 'apnsTopic', 'apnsKeyId', 'apnsTeamId', 'apnsKeyFile', 'apnsCertFile'],
   ...['fcmUrl', 'fcmAccountFile'],
 ] as const;
@@ -212,6 +212,7 @@ export class PushRuntime {
       tables: this.tables,
       unread: this.unread,
       hasTrace: settings.pushTrace === 'on',
+      namesEncryptedSender: settings.pushEncryptedSender === 'on',
       usesRounds: () => this.#level >= FEATURE_LEVEL.pushRounds,
       whenDue: this.#node.whenDue,
       people: this.#createUserLookup(),

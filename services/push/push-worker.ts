@@ -41,6 +41,7 @@ interface PushWorkerOptions extends OutboxOptions {
   readonly people: UserLookup;
   readonly ids: PushIds;
   readonly live: LiveUsers;
+  readonly namesEncryptedSender?: boolean;
   readonly keyWrap: KeyWrap;
   /** The UUID of a canary device that receives one notification per minute, or '' if there is none. */
   readonly canary: string;
