@@ -3,6 +3,7 @@
  * encrypted chats, the unlock sheet opens automatically until the user dismisses it.
  */
 import { usePendingRotation } from '@parley/sdk/internal';
+import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useRoute } from '../navigation/route.ts';
@@ -92,9 +93,13 @@ function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => voi
   const notify = useToast();
   const before = useRef(phase);
   const hasChats = useHasEncryptedChats();
-  // Never interrupt the user while a conversation is open. Encrypted conversations show a banner instead.
-  const isInList = useRoute() === undefined;
-  const shouldPrompt = phase === 'locked' && hasChats && isInList;
+  const route = useRoute();
+  const [firstRoute] = useState(route);
+  const client = useClient();
+  const first = useStore(firstRoute ? client.conversation(firstRoute).info : undefined);
+  // Never interrupt a conversation that the user has opened. A sign-in can return to one that they cannot read.
+  const canInterrupt = route === undefined || (route === firstRoute && first?.encrypted === true);
+  const shouldPrompt = phase === 'locked' && hasChats && canInterrupt;
   useEffect(() => {
     if (shouldPrompt && !isPromptDismissed('unlock')) setOpen((open) => open ?? 'unlock');
   }, [shouldPrompt, setOpen]);
