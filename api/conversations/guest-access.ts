@@ -1,11 +1,12 @@
 /** Reports whether invitations admit guests, so that clients can label them. The conversation's log enforces the rules. */
 import { NO_ID } from '../../core/command.ts';
+import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation, Invite } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Address } from '../methods/address.ts';
 import { ANONYMOUS, type Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
-import { query, type Routine } from '../routines/routine.ts';
+import { perform, query, type Routine } from '../routines/routine.ts';
 import { readAsMember } from './delegated-access.ts';
 import { findOwnView, isManager, managesAsServerAdmin } from '../roles/server-admins.ts';
 
@@ -48,7 +49,25 @@ export function* listInvites(
   });
   const managers = new Map<string, boolean>();
   const invites = [];
-  for (const link of stored.invites)
-    invites.push({ ...link, accountsOnly: yield* isAccountsOnly(link, view, context, managers) });
+  const signupLinks = yield* readSignupLinks(stored.invites);
+  for (const [index, link] of stored.invites.entries()) {
+    const accountsOnly = yield* isAccountsOnly(link, view, context, managers);
+    invites.push({ ...link, accountsOnly, signupLink: signupLinks[index] ?? '' });
+  }
   return { invites };
+}
+
+/** Returns nothing during a database outage, so that members can still list and revoke their links. */
+function* readSignupLinks(links: readonly Plain<Invite>[]): Routine<readonly string[]> {
+  const states = [];
+  try {
+    for (const { code } of links) {
+      const isRevoked = yield* perform({ ask: 'signup-revoked', groupCode: code });
+      states.push(isRevoked === undefined ? '' : isRevoked ? 'revoked' : 'active');
+    }
+  } catch (error) {
+    if (!(error instanceof ParleyError)) throw error;
+    return [];
+  }
+  return states;
 }

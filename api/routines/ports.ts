@@ -272,8 +272,8 @@ export interface IdentityPort extends SpamLedger {
    */
   findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   getAccountState(userId: string): Promise<AccountState>;
-  /** Returns true if a sign-up link into this group invitation has been revoked. */
-  isSignupLinkRevoked(groupCode: string): Promise<boolean>;
+  /** Returns whether the sign-up link into this group invitation has been revoked, or undefined if there is none. */
+  isSignupLinkRevoked(groupCode: string): Promise<boolean | undefined>;
   /** Returns the users whose accounts an application manages. */
   findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Returns one item for each user, in order, without checking who can see the user. */

@@ -45,7 +45,7 @@ export type RoutineRequest =
   | { readonly ask: 'space' }
   /** Returns whether the account may act. The result is never cached. */
   | { readonly ask: 'account-state'; readonly userId: string }
-  /** Returns true if a sign-up link into this group invitation has been revoked. */
+  /** Returns whether the sign-up link into this group invitation has been revoked, or undefined if there is none. */
   | { readonly ask: 'signup-revoked'; readonly groupCode: string }
   /** Returns the subset of `users` whose accounts an application manages. */
   | { readonly ask: 'app-users'; readonly users: readonly Uint8Array[] }
@@ -172,7 +172,7 @@ interface Results {
   check: boolean;
   blocked: readonly Uint8Array[];
   'account-state': AccountState;
-  'signup-revoked': boolean;
+  'signup-revoked': boolean | undefined;
   'unknown-users': readonly Uint8Array[];
   friends: readonly Uint8Array[];
   'app-users': readonly Uint8Array[];

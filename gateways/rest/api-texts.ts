@@ -350,6 +350,7 @@ Invite.usesMax: 0 means unlimited.
 Invite.expireTimeMs: 0 if the invite never expires.
 Invite.guestCount: The number of guests who joined through this invite and are still members. They are removed when it is revoked.
 Invite.accountsOnly: True if the invite does not admit guests now, because of its creator's choice or another rule for guests.
+Invite.signupLink: \`active\` if the invite is part of a sign-up link, or \`revoked\` if that link was revoked, so that the invite admits nobody. Otherwise, or during a database outage, it is empty. Only \`ListInvites\` sets it.
 Row: A sequenced record, as originally appended.
 Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.

@@ -249,8 +249,8 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(this.accountStates.get(userId) ?? 'active');
   }
 
-  isSignupLinkRevoked(): Promise<boolean> {
-    return Promise.resolve(false);
+  isSignupLinkRevoked(): Promise<undefined> {
+    return Promise.resolve(undefined);
   }
 
   /** Nobody is a server admin, and every name is free. */

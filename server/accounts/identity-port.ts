@@ -122,7 +122,7 @@ export class IdentityGateway implements IdentityPort {
     return this.#identity.getAccountState(userId);
   }
 
-  isSignupLinkRevoked(groupCode: string): Promise<boolean> {
+  isSignupLinkRevoked(groupCode: string): Promise<boolean | undefined> {
     return this.#identity.isSignupLinkRevoked(groupCode);
   }
 

@@ -110,18 +110,29 @@ describe('a workspace for friends and family', function () {
     await ana.goto('/icon.svg');
     ben = await open(link);
     await ben.getByText('End-to-end encrypted').waitFor();
+    await ben.getByRole('heading', { name: FAMILY }).waitFor();
     await checkBothSizes(ben, 'family invitation page');
     await signUp(ben, 'ben');
     await ben.locator('.head .lock-mark').waitFor();
     await send(ben, 'Hello from Ben');
     await waitForRows(ben, (rows) => ['SENT', 'STORED'].includes(rows.at(-1)?.state ?? ''));
+    await ben.locator('.head .name', { hasText: FAMILY }).waitFor();
+    await ben.locator('.list-row', { hasText: FAMILY }).waitFor();
     await checkBothSizes(ben, 'family group before the admin returns');
     await ana.goto('/');
     await openFromList(ana, FAMILY);
     await waitForRows(ana, (rows) => rows.at(-1)?.text === 'Hello from Ben');
-    await ben.locator('.head .name', { hasText: FAMILY }).waitFor();
     await send(ana, 'Welcome');
     await waitForRows(ben, (rows) => rows.at(-1)?.text === 'Welcome');
+  });
+
+  it('explains the loss to a relative who signs in again on the only device', async () => {
+    await press(ben, 'Settings');
+    await press(ben, 'Sign out of this device');
+    await ben.getByText('Sign out and lose your encrypted messages?').waitFor();
+    await ben.getByRole('button', { name: /^Sign out/ }).last().click();
+    await signUp(ben, 'ben');
+    await ben.getByRole('dialog').getByText('You don’t have a recovery key.').waitFor();
   });
 
   it('names plain HTTP as the cause, to the relative and to the admin', async () => {
@@ -146,6 +157,7 @@ describe('a workspace for friends and family', function () {
     await ana.getByRole('switch', { name: /create an account/, checked: true }).waitFor();
     const second = await createLink(ana);
     await waitFor(async () => (await ana.locator('[data-invite]').count()) === 2, 'both links');
+    assert.equal(await ana.locator('[data-invite]').getByText('Copy').count(), 0);
     await checkAccessibility(ana, 'group invitation with sign-up');
     await ana
       .locator('[data-invite]')

@@ -115,8 +115,8 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return this.#later(() => 'active');
   }
 
-  isSignupLinkRevoked(): Promise<boolean> {
-    return this.#later(() => false);
+  isSignupLinkRevoked(): Promise<undefined> {
+    return this.#later(() => undefined);
   }
 
   /** Nobody is a server admin, and every name is free. */

@@ -39,6 +39,8 @@ export interface Info {
   readonly memberUserIds?: readonly UserId[];
   /** The group's name, or the display names of the other users in a DM or in `memberUserIds`. Empty until known. */
   readonly name: string;
+  /** Set for a family's first group while this device cannot decrypt its name. Show the workspace's name instead. */
+  readonly usesWorkspaceName?: true;
   /** The group's description, or '' if it has none. */
   readonly description: string;
   readonly custom?: CustomData;
@@ -135,6 +137,8 @@ export interface ConversationRow {
   readonly id: ConversationId;
   readonly kind: 'direct' | 'group';
   readonly name: string;
+  /** See `Info`. */
+  readonly usesWorkspaceName?: true;
   readonly custom?: CustomData;
   /** The backend's key for the group. Only a named application shows its keys to members. */
   readonly key?: string;

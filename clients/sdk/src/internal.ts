@@ -2,6 +2,7 @@
 export { ATTACHMENTS_MAX, USERNAME_PATTERN as USERNAME } from '../../../core/portable/limits.ts';
 export * from '../../../core/portable/media/location-metadata.ts';
 export * from './internal/account/family-group.ts';
+export * from './internal/account/invitation-name.ts';
 export * from './internal/account/revoke-sessions.ts';
 export * from './internal/account/server-invite.ts';
 export * from './internal/account/sign-in-result.ts';

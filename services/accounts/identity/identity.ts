@@ -565,9 +565,9 @@ export class Identity {
     return this.#options.stores.accounts.getState(parseUserId(userId, 'userId'));
   }
 
-  /** Returns true if a sign-up link into this group invitation has been revoked. */
-  async isSignupLinkRevoked(groupCode: string): Promise<boolean> {
-    return (await this.#options.stores.inviteQueue.isRevoked(deriveInviteId(groupCode))) === true;
+  /** Returns whether the sign-up link into this group invitation has been revoked, or undefined if there is none. */
+  isSignupLinkRevoked(groupCode: string): Promise<boolean | undefined> {
+    return this.#options.stores.inviteQueue.isRevoked(deriveInviteId(groupCode));
   }
 
   /** Returns disabled and erased users. */

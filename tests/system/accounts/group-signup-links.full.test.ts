@@ -143,6 +143,10 @@ describe('a sign-up link into a group', () => {
     const { invites } = await callAdmin(ana, 'ListInvites', { limit: 2 });
     await callAdmin(ana, 'RevokeInvite', { invite: (invites as Json[])[1]?.['inviteId'] });
     await assertEnded(link, 'invalid');
+    await createGroupInvite(ana, other.path);
+    const listStates = async ({ path }: Link): Promise<unknown[]> =>
+      ((await ana.request('GET', path))['invites'] as Json[]).map((one) => one['signupLink'] || '');
+    assert.deepEqual([await listStates(link), await listStates(other)], [['revoked'], ['', 'active']]);
     const inviteCode = link.groupCode.toUpperCase();
     const guest = { inviteCode, displayName: 'Gus', requestId: randomUUID() };
     const responses = [

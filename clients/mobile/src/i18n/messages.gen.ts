@@ -395,6 +395,8 @@ export type Messages = {
   othersNeedHttps: string;
   addNewPeopleTo: (name: string) => string;
   allowSignup: string;
+  signupLink: string;
+  signupLinkHidden: string;
   signupLinkNote: string;
   botInTheWay: (name: string) => string;
   pictureIsSeen: string;

@@ -1,9 +1,10 @@
 /** Opens an invitation for a user who is signed in. */
-import { getInvitedGroupId } from '@parley/sdk/internal';
+import { getInvitationName, getInvitedGroupId } from '@parley/sdk/internal';
 import { useClient, useConnection, useInfo, useMe } from '@parley/sdk/react';
 import { useCallback, useEffect, useState } from 'react';
 import { useServerInfo } from '../account/server-info.ts';
 import { useAccountActions, useSession } from '../account/session-context.ts';
+import { useHasEncryptedChats } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { Hero } from '../account/hero.tsx';
 import { openChat, type ScreenProps, useRoutes } from '../routes.ts';
@@ -85,7 +86,8 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   const { auth } = useAccountActions();
   const client = useClient();
   const navigation = useRoutes();
-  const isTeam = useServerInfo()?.isTeam === true;
+  const server = useServerInfo();
+  const hasChats = useHasEncryptedChats();
   const isGuest = useMe().kind === 'guest';
   const isLive = useConnection().phase === 'live';
   const [isAccepted, setAccepted] = useState(false);
@@ -117,13 +119,13 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   if (preview.value === undefined || (isGuest && isAccepted)) return <Spinner />;
   if (isGuest) return <SwitchAccount link={link} url={url} text={strings.guestNote} />;
   const { memberCount, encrypted, pictureUrl } = preview.value;
-  const name = preview.value.name || (encrypted ? strings.encrypted : strings.conversation);
+  const name = getInvitationName(preview.value, server, hasChats) || (encrypted ? strings.encrypted : strings.conversation);
   return (
     <Form>
       <Hero
         {...{ id, name, pictureUrl }}
         title={name}
-        lines={[new URL(url).host, strings.invitedTo(memberCount, isTeam)]}
+        lines={[new URL(url).host, strings.invitedTo(memberCount, server?.isTeam === true)]}
       />
       <ErrorText text={error} />
       <Button label={strings.join} kind="primary" isBusy={isBusy} onPress={join} />

@@ -1,5 +1,6 @@
 /** Creates, shares and revokes a group's invitation links. */
 import type { Conversation, Invitation } from '@parley/sdk';
+import { listUsableInvites } from '@parley/sdk/internal';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { useCallback, useState } from 'react';
 import { Share, View } from 'react-native';
@@ -33,7 +34,7 @@ export function InviteLinks({
     onClose();
     navigation.navigate('invitePeople', { conversationId });
   };
-  const links = useRequest(useCallback(() => invites.list(), [invites]));
+  const links = useRequest(useCallback(() => listUsableInvites(invites), [invites]));
   const { run, isBusy, error = links.errorText } = useAction();
   const [revoking, setRevoking] = useState<Invitation>();
   const create = async (): Promise<void> => {
@@ -65,19 +66,25 @@ export function InviteLinks({
         <View key={invitation.inviteId} style={{ flexDirection: 'row', alignItems: 'center' }}>
           <View style={{ flex: 1 }}>
             <Label selectable numberOfLines={1} ellipsizeMode="middle">
-              {invitation.link}
+              {invitation.signupLink ? strings.signupLink : invitation.link}
             </Label>
+            {invitation.signupLink && (
+              <Label size="small" color="muted">
+                {strings.signupLinkHidden}
+              </Label>
+            )}
             <Label size="small" color="muted">
               {describeLink(invitation)}
             </Label>
           </View>
-          <IconButton
+          {/* The group's part of a sign-up link cannot create an account. */}
+          {!invitation.signupLink && (<IconButton
             icon="share"
             label={strings.shareLink}
             onPress={() =>
               run(() => Share.share({ message: invitation.link }), invitation.inviteId)
             }
-          />
+          />)}
           <IconButton
             icon="trash"
             label={strings.endLink}

@@ -13,6 +13,7 @@ import { useCallback, useState } from 'react';
 import { Share, View } from 'react-native';
 import { fetchServer } from '../account/find-server.ts';
 import { useAccountActions, useSession } from '../account/session-context.ts';
+import { useTitle } from '../account/use-title.ts';
 import { useEncryptsByDefault } from '../encryption/defaults.ts';
 import { strings } from '../i18n/strings.ts';
 import { Reauthenticate } from '../joining/reauthenticate.tsx';
@@ -65,7 +66,7 @@ export function InvitePeopleScreen({ navigation, route }: ScreenProps<'invitePeo
 
 function GroupInvitation({ group }: { group: Conversation }) {
   const [joinsGroup, setJoinsGroup] = useState(true);
-  const title = strings.addNewPeopleTo(useInfo(group).name || strings.conversation);
+  const title = strings.addNewPeopleTo(useTitle(useInfo(group)));
   return (
     <>
       <View style={{ marginHorizontal: -16 }}>

@@ -7,7 +7,7 @@ import { day, step } from '../day.ts';
 import type { Phone } from '../phone.ts';
 import { back, readField, see, tap, type, until } from '../screen.ts';
 
-const FAMILY = 'Group';
+const FAMILY = 'The Ruiz family';
 let server: DayServer;
 let phone: Phone;
 let link: string;
@@ -24,6 +24,7 @@ step('creates a link into the family’s group, and mentions HTTPS', async () =>
   const ana = await server.signUp('Ana Ruiz');
   await server.run('user', 'role', ana.username, 'admin');
   await server.run('settings', 'set', 'PARLEY_SIGNUP=invite');
+  await server.admin('UpdateWorkspace', { name: FAMILY });
   const page = await server.openWeb(ana);
   await page.getByRole('button', { name: 'Create an invitation' }).click();
   await page.getByRole('button', { name: 'Create an encrypted group' }).click();
@@ -34,7 +35,7 @@ step('creates a link into the family’s group, and mentions HTTPS', async () =>
   await phone.launch({ as: ana });
   await tap('New message');
   await tap('Invite people');
-  await see(/^Add new people to /);
+  await see(`Add new people to ${FAMILY}`);
   link = await shareLink();
   assert.match(link, /\/join\/(\w{39})\?invite=[\w-]+\.\1$/);
   await tap('Set up HTTPS');
@@ -51,6 +52,7 @@ step('signs up with that link, and writes while the admin is offline', async () 
   await type('Password', web.PASSWORD);
   await tap('Create account');
   await type('Message', 'Hello from Ben');
+  await see(FAMILY);
   await tap('Send');
   const ben = await server.logIn('ben.ruiz');
   await until(async () => {

@@ -11,6 +11,7 @@ import { StatusEmoji } from '../people/status-emoji.tsx';
 import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
 import { MessageSummary } from '../markup/inline-text.tsx';
+import { useHost } from '../ui/host.ts';
 import { strings } from '../i18n/strings.ts';
 
 interface ListRowProps {
@@ -31,6 +32,7 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
   const title = getTitle(
     { ...row, name: getDisplayName(peer) || row.name },
     client.me.get().userId,
+    useHost().getWorkspaceName?.(),
   );
   const there = getAvailability(useUserPresence(row.kind === 'direct' ? row.peer : undefined));
   const hasUnread = row.unread > 0 || row.markedUnread;

@@ -3,6 +3,7 @@ import type { Conversation, Info } from '@parley/sdk';
 import { useConnection, useInfo, useMe, usePerson } from '@parley/sdk/react';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { useHost } from '../ui/host.ts';
 
 /** True while another tab owns the data. This tab displays the data but does not write to it. */
 export function useIsReadOnly(): boolean {
@@ -19,7 +20,7 @@ export function useTitle(conversation: Conversation): string {
   const info = useInfo(conversation);
   const me = useMe();
   const peer = useName(info.kind === 'direct' ? info.peer : undefined);
-  return getTitle({ ...info, name: peer || info.name }, me.userId);
+  return getTitle({ ...info, name: peer || info.name }, me.userId, useHost().getWorkspaceName?.());
 }
 
 /** Returns the other member of a nameless group of two, which looks like a DM. */
@@ -31,10 +32,12 @@ interface TitleSource {
   readonly kind: 'direct' | 'group';
   readonly name: string;
   readonly peer?: string;
+  readonly usesWorkspaceName?: true;
 }
 
-export function getTitle(conversation: TitleSource, myUserId: string): string {
+export function getTitle(conversation: TitleSource, myUserId: string, workspaceName?: string): string {
   if (conversation.kind === 'direct' && conversation.peer === myUserId) return strings.notesToSelf;
   if (conversation.name !== '') return conversation.name;
+  if (conversation.usesWorkspaceName && workspaceName) return workspaceName;
   return conversation.kind === 'group' ? strings.group : strings.someone;
 }

@@ -36,6 +36,7 @@ export interface Host {
     conversation: Conversation,
     go: (sequence: number) => void,
   ) => (() => void) | undefined;
+  readonly getWorkspaceName?: () => string | undefined;
   /** A page that explains how to set up HTTPS. */
   readonly httpsGuideUrl?: string;
   readonly getMessageLink?: (id: string, sequence: number) => string;

@@ -408,6 +408,8 @@ export interface Invite {
   readonly guestCount?: number;
   /** True if the invitation does not admit guests. */
   readonly accountsOnly?: boolean;
+  /** Set in a list if the invitation is part of a sign-up link. With `revoked`, it admits nobody. */
+  readonly signupLink?: 'active' | 'revoked';
 }
 
 /** The preview shown on an invitation link's page. */

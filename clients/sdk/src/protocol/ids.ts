@@ -56,6 +56,16 @@ export function groupConversationId(creator: UserId, requestId: string): Convers
   return deriveId(GROUP_ID_LABEL, decodeUserId(creator), parseUuid(requestId));
 }
 
+/**
+ * The request ID of the group that a family's setup creates. Because it is fixed, a repeated setup creates no second
+ * group, and every device recognizes the group without asking the server.
+ */
+export const FAMILY_REQUEST_ID = '3f0c9a52-7be1-4d68-9a14-c5e2806fd7b3';
+
+export function getFamilyGroupId(founder: UserId): ConversationId {
+  return groupConversationId(founder, FAMILY_REQUEST_ID);
+}
+
 /** The IDs of a named application start with a two-byte marker and the application's number. */
 export function isInNamedApplication(userId: UserId): boolean {
   const user = decodeId('usr', userId);

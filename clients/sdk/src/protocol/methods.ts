@@ -1430,6 +1430,7 @@ export type Invite = {
   readonly createTimeMs?: number;
   readonly guestCount?: number;
   readonly accountsOnly?: boolean;
+  readonly signupLink?: string;
 };
 
 export type ListInvitesResponse = {

@@ -11,6 +11,7 @@ import type {
 } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
+import { getFamilyGroupId } from '../protocol/ids.ts';
 import { notifyLevel } from '../log/notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';
@@ -60,6 +61,7 @@ export function buildInfo(
     ...(resource?.groupDm && { groupDm: true, memberUserIds: NO_USERS }),
     ...(resource?.memberUserIds?.length ? { memberUserIds: resource.memberUserIds } : {}),
     name: peer === undefined ? getGroupName(resource, context) : context.getName(peer),
+    ...(usesWorkspaceName(id, resource) && { usesWorkspaceName: true }),
     description: resource?.description ?? '',
     ...(resource && pickBackendFields(resource)),
     ...(resource?.lockedProperties && { lockedProperties: resource.lockedProperties }),
@@ -118,6 +120,14 @@ function getGroupName(
   return names.sort((a, b) => a.localeCompare(b)).join(', ') || (resource?.name ?? '');
 }
 
+function usesWorkspaceName(
+  id: ConversationId,
+  resource: ConversationLog['resource'] | undefined,
+): boolean {
+  const { name, encryption, creatorUserId } = resource ?? {};
+  return !name && encryption === 'mls' && !!creatorUserId && id === getFamilyGroupId(creatorUserId);
+}
+
 export function buildListRow(
   info: Info,
   last: Message | undefined,
@@ -137,6 +147,7 @@ export function buildListRow(
     ...(info.channel && { channel: true }),
     ...(info.groupDm && { groupDm: true }),
     name: info.name,
+    ...(info.usesWorkspaceName && { usesWorkspaceName: true }),
     ...pickBackendFields(info),
     ...(info.peer === undefined ? {} : { peer: info.peer }),
     ...(info.picture === undefined ? {} : { picture: info.picture }),

@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useId, useState } from 'react';
 import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { getInvitedGroupId } from '@parley/sdk/internal';
+import { getInvitationName, getInvitedGroupId } from '@parley/sdk/internal';
 import { Splash } from '../art/splash.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
@@ -30,7 +30,7 @@ export interface InvitePageProps {
 export function InvitePage(props: InvitePageProps): ReactNode {
   const { SignIn, form, code } = props;
   const { preview, error } = useInvitation(form.auth, code);
-  const { isTeam = false } = useWorkspace();
+  const { isTeam = false, name, logoUrl } = useWorkspace();
   const [isGuest, setGuest] = useState(false);
   useEffect(() => {
     if (preview !== undefined) savePendingJoin(code);
@@ -45,10 +45,11 @@ export function InvitePage(props: InvitePageProps): ReactNode {
       </Card>
     );
   if (preview === undefined) return <Splash />;
+  const title = getInvitationName(preview, { isTeam, name });
   const heading = (
     <>
-      <WorkspaceLabel />
-      <GroupPreview code={code} preview={preview} isChannel={isTeam} />
+      {(title !== name || logoUrl) && <WorkspaceLabel />}
+      <GroupPreview code={code} preview={{ ...preview, name: title }} isChannel={isTeam} />
     </>
   );
   const guestSwitch = (

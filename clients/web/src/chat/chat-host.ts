@@ -12,6 +12,7 @@ import {
 } from '../navigation/route.ts';
 import { ForwardSheet, PdfPages } from './web-screens.tsx';
 import { downscaleInWorker } from '../media/picture-worker-client.ts';
+import { readWorkspace } from '../workspace/workspace.ts';
 
 export const CHAT_HOST: Host = {
   ...PAGE_HOST,
@@ -19,6 +20,7 @@ export const CHAT_HOST: Host = {
   openThread: openThreadPanel,
   watchLinks,
   getMessageLink,
+  getWorkspaceName: () => readWorkspace().name,
   httpsGuideUrl: HTTPS_GUIDE_PATH,
   userData: userDataStore,
   listsPinsIn: 'workspace',

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 832;
+export const MESSAGE_COUNT = 834;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -127,6 +127,8 @@ export type Messages = {
   othersNeedHttps: string;
   addNewPeopleTo: (name: string) => string;
   allowSignup: string;
+  signupLink: string;
+  signupLinkHidden: string;
   signupLinkNote: string;
   botInTheWay: (name: string) => string;
   pictureIsSeen: string;

@@ -12,7 +12,7 @@ import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason } from '@parley/react/internal/text/reason-text.ts';
-import { canManage, useFamilyGroup, useHasFeature } from '@parley/sdk/internal';
+import { canManage, listUsableInvites, useFamilyGroup, useHasFeature } from '@parley/sdk/internal';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
@@ -43,7 +43,7 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
   const [wantsGuests, setWantsGuests] = useState(false);
   const accountsOnly = !(canAllowGuests && wantsGuests);
   const [createsAccounts, signupSwitch] = useSignupChoice(conversation);
-  const request = useRequest(useCallback(() => conversation.invites.list(), [conversation]));
+  const request = useRequest(useCallback(() => listUsableInvites(conversation.invites), [conversation]));
   const { value: links, update: setLinks } = request;
   const { run, submit, setError, error: problem = request.errorText } = useAction();
   const make = submit(async (form) => {
@@ -190,9 +190,13 @@ function InviteItem({ link, onRevoke }: { link: Invitation; onRevoke: () => void
   return (
     <li className="person" data-invite={link.inviteId}>
       <span className="stack">
-        <span className="name clip">{link.link.replace(/^https?:\/\//, '')}</span>
+        <span className="name clip">
+          {link.signupLink ? strings.signupLink : link.link.replace(/^https?:\/\//, '')}
+        </span>
         <span className="under">
-          {link.accountsOnly ? (
+          {link.signupLink ? (
+            strings.signupLinkHidden
+          ) : link.accountsOnly ? (
             strings.linkAccountsOnly
           ) : (
             <strong>{strings.linkAllowsGuests}</strong>
@@ -200,9 +204,12 @@ function InviteItem({ link, onRevoke }: { link: Invitation; onRevoke: () => void
         </span>
         <span className="under">{facts.join(' · ')}</span>
       </span>
-      <button type="button" className="button small" onClick={() => copy(link.link)}>
-        {strings.copy}
-      </button>
+      {/* The group's part of a sign-up link cannot create an account. */}
+      {!link.signupLink && (
+        <button type="button" className="button small" onClick={() => copy(link.link)}>
+          {strings.copy}
+        </button>
+      )}
       <button
         type="button"
         className="icon-button"

@@ -5,13 +5,15 @@ import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
 import { GroupPreview } from '../account/invite-page.tsx';
 import { takePendingJoin } from '../account/pending-join.ts';
 import { useInvitation } from '../account/use-invitation.ts';
-import { getInvitedGroupId } from '@parley/sdk/internal';
+import { getInvitationName, getInvitedGroupId } from '@parley/sdk/internal';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { describeError, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { useHasEncryptedChats } from '@parley/react/internal/encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
+import { useWorkspace } from '../workspace/workspace.ts';
 
 export interface JoinSheetProps {
   readonly auth: Auth;
@@ -28,6 +30,8 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   const [invitation, setInvitation] = useState(code);
   const { run, error: rejection, setError: setRejection } = useAction(describeJoinError);
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
+  const workspace = useWorkspace();
+  const hasChats = useHasEncryptedChats();
   const problem = rejection ?? found.error;
   useOpenIfMember(code, (group) => {
     close();
@@ -81,7 +85,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
           </div>
         )}
         {preview !== undefined && (
-          <GroupPreview code={invitation} preview={preview} isChannel={isChannel} />
+          <GroupPreview code={invitation} preview={{ ...preview, name: getInvitationName(preview, workspace, hasChats) }} isChannel={isChannel} />
         )}
         <ErrorMessage text={problem} />
       </div>

@@ -12,6 +12,7 @@ import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attent
 import { formatConversationLink } from '@parley/sdk/portable/messages/conversation-link';
 import { openConversation, useRoute } from '../navigation/route.ts';
 import { getTitle } from '@parley/react/internal/names/use-title.ts';
+import { readWorkspace } from '../workspace/workspace.ts';
 import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
@@ -164,7 +165,7 @@ async function showNotification(
   const info = client.conversation(id).info.get();
   const sender = getDisplayName(client.people.get(alert.userId).get()) || strings.someone;
   const reminder = await loadReminderText(client, alert);
-  const name = info.kind === 'group' ? getTitle(info, client.me.get().userId) : sender;
+  const name = info.kind === 'group' ? getTitle(info, client.me.get().userId, readWorkspace().name) : sender;
   const title = reminder ? strings.dueReminders.title : name;
   // The page can close before a disappearing message expires, which would leave its text on screen.
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;

@@ -1,11 +1,11 @@
 /** The "Invite people" row and its dialog. */
 import type { Conversation } from '@parley/sdk';
 import { useFamilyGroup } from '@parley/sdk/internal';
-import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { ServerInvite } from '../account/server-invite.tsx';
 import { ShareLink } from '../account/share-link.tsx';
@@ -62,7 +62,7 @@ function GroupInvitePanel({
   canMail: boolean;
 }): ReactNode {
   const [joinsGroup, setJoinsGroup] = useState(true);
-  const label = strings.addNewPeopleTo(useInfo(group).name || strings.group);
+  const label = strings.addNewPeopleTo(useTitle(group));
   return (
     <>
       <SettingSwitch label={label} isOn={joinsGroup} onChange={setJoinsGroup} />

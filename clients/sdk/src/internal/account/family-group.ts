@@ -1,25 +1,19 @@
 /** The encrypted first chat of a workspace for friends and family, and the links that lead new users into a group. */
 import type { Client } from '../../client-interface.ts';
-import type { Conversation } from '../../conversation-interface.ts';
+import type { Conversation, Invitation, Invites } from '../../conversation-interface.ts';
 import type { NewGroup } from '../../encrypted-interface.ts';
-import { groupConversationId } from '../../protocol/ids.ts';
+import { FAMILY_REQUEST_ID, getFamilyGroupId } from '../../protocol/ids.ts';
 import { useClient, useInfo, useMe } from '../../react.ts';
-
-/**
- * A group's ID derives from its creator and the request ID. With a fixed request ID, a repeated setup creates no second
- * group, and each of the founder's devices finds the group without asking the server.
- */
-const REQUEST_ID = '3f0c9a52-7be1-4d68-9a14-c5e2806fd7b3';
 
 /** Requires an unlocked device whose encryption code has loaded. */
 export function createFamilyGroup(client: Client, name: string): Conversation | undefined {
-  const group: NewGroup = { name, members: [], requestId: REQUEST_ID };
+  const group: NewGroup = { name, members: [], requestId: FAMILY_REQUEST_ID };
   return client.encrypted?.createGroup(group);
 }
 
 /** Returns the group that this user created during setup, while the user can invite people to it. */
 export function useFamilyGroup(): Conversation | undefined {
-  const group = useClient().conversation(groupConversationId(useMe().userId, REQUEST_ID));
+  const group = useClient().conversation(getFamilyGroupId(useMe().userId));
   const { kind, role, onServer, canAdd, closed } = useInfo(group);
   return kind === 'group' && role && onServer && canAdd && !closed ? group : undefined;
 }
@@ -48,6 +42,17 @@ export async function withGroupInvite<T>(
     revoke();
     throw error;
   }
+}
+
+/**
+ * Omits the invitations whose sign-up link was revoked, and revokes them to free their slots. One that admitted guests
+ * stays, because revoking it would remove them.
+ */
+export async function listUsableInvites(invites: Invites): Promise<readonly Invitation[]> {
+  const all = await invites.list();
+  const ended = all.filter(({ signupLink, guestCount }) => signupLink === 'revoked' && !guestCount);
+  for (const { inviteId } of ended) invites.revoke(inviteId).catch(() => undefined);
+  return all.filter((invitation) => !ended.includes(invitation));
 }
 
 interface MailOutcome {
