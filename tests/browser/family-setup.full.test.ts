@@ -130,7 +130,10 @@ describe('a workspace for friends and family', function () {
     await press(ben, 'Settings');
     await press(ben, 'Sign out of this device');
     await ben.getByText('Sign out and lose your encrypted messages?').waitFor();
-    await ben.getByRole('button', { name: /^Sign out/ }).last().click();
+    await ben
+      .getByRole('button', { name: /^Sign out/ })
+      .last()
+      .click();
     await signUp(ben, 'ben');
     await ben.getByRole('dialog').getByText('You don’t have a recovery key.').waitFor();
   });

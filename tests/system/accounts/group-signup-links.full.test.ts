@@ -146,7 +146,10 @@ describe('a sign-up link into a group', () => {
     await createGroupInvite(ana, other.path);
     const listStates = async ({ path }: Link): Promise<unknown[]> =>
       ((await ana.request('GET', path))['invites'] as Json[]).map((one) => one['signupLink'] || '');
-    assert.deepEqual([await listStates(link), await listStates(other)], [['revoked'], ['', 'active']]);
+    assert.deepEqual(
+      [await listStates(link), await listStates(other)],
+      [['revoked'], ['', 'active']],
+    );
     const inviteCode = link.groupCode.toUpperCase();
     const guest = { inviteCode, displayName: 'Gus', requestId: randomUUID() };
     const responses = [

@@ -119,7 +119,9 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   if (preview.value === undefined || (isGuest && isAccepted)) return <Spinner />;
   if (isGuest) return <SwitchAccount link={link} url={url} text={strings.guestNote} />;
   const { memberCount, encrypted, pictureUrl } = preview.value;
-  const name = getInvitationName(preview.value, server, hasChats) || (encrypted ? strings.encrypted : strings.conversation);
+  const name =
+    getInvitationName(preview.value, server, hasChats) ||
+    (encrypted ? strings.encrypted : strings.conversation);
   return (
     <Form>
       <Hero

@@ -78,13 +78,15 @@ export function InviteLinks({
             </Label>
           </View>
           {/* The group's part of a sign-up link cannot create an account. */}
-          {!invitation.signupLink && (<IconButton
-            icon="share"
-            label={strings.shareLink}
-            onPress={() =>
-              run(() => Share.share({ message: invitation.link }), invitation.inviteId)
-            }
-          />)}
+          {!invitation.signupLink && (
+            <IconButton
+              icon="share"
+              label={strings.shareLink}
+              onPress={() =>
+                run(() => Share.share({ message: invitation.link }), invitation.inviteId)
+              }
+            />
+          )}
           <IconButton
             icon="trash"
             label={strings.endLink}

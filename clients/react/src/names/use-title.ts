@@ -35,7 +35,11 @@ interface TitleSource {
   readonly usesWorkspaceName?: true;
 }
 
-export function getTitle(conversation: TitleSource, myUserId: string, workspaceName?: string): string {
+export function getTitle(
+  conversation: TitleSource,
+  myUserId: string,
+  workspaceName?: string,
+): string {
   if (conversation.kind === 'direct' && conversation.peer === myUserId) return strings.notesToSelf;
   if (conversation.name !== '') return conversation.name;
   if (conversation.usesWorkspaceName && workspaceName) return workspaceName;

@@ -43,7 +43,9 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
   const [wantsGuests, setWantsGuests] = useState(false);
   const accountsOnly = !(canAllowGuests && wantsGuests);
   const [createsAccounts, signupSwitch] = useSignupChoice(conversation);
-  const request = useRequest(useCallback(() => listUsableInvites(conversation.invites), [conversation]));
+  const request = useRequest(
+    useCallback(() => listUsableInvites(conversation.invites), [conversation]),
+  );
   const { value: links, update: setLinks } = request;
   const { run, submit, setError, error: problem = request.errorText } = useAction();
   const make = submit(async (form) => {

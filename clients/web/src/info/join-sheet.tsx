@@ -85,7 +85,11 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
           </div>
         )}
         {preview !== undefined && (
-          <GroupPreview code={invitation} preview={{ ...preview, name: getInvitationName(preview, workspace, hasChats) }} isChannel={isChannel} />
+          <GroupPreview
+            code={invitation}
+            preview={{ ...preview, name: getInvitationName(preview, workspace, hasChats) }}
+            isChannel={isChannel}
+          />
         )}
         <ErrorMessage text={problem} />
       </div>

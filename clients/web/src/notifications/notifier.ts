@@ -165,7 +165,8 @@ async function showNotification(
   const info = client.conversation(id).info.get();
   const sender = getDisplayName(client.people.get(alert.userId).get()) || strings.someone;
   const reminder = await loadReminderText(client, alert);
-  const name = info.kind === 'group' ? getTitle(info, client.me.get().userId, readWorkspace().name) : sender;
+  const name =
+    info.kind === 'group' ? getTitle(info, client.me.get().userId, readWorkspace().name) : sender;
   const title = reminder ? strings.dueReminders.title : name;
   // The page can close before a disappearing message expires, which would leave its text on screen.
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;
