@@ -254,7 +254,7 @@ function parseValue(setting: Setting, input: string): Change | { readonly error:
     const isValid = /^\d+$/.test(digits) && Number(digits) >= min && Number(digits) <= max;
     return isValid ? { value: digits } : { error: adminStrings.outOfRange(`${min}`, `${max}`) };
   }
-  const value = isForever ? 0 : parseQuantity(text, unit);
+  const value = isForever ? 0 : parseQuantity(text, unit, adminStrings.languageTag);
   if (value === undefined) return { error: adminStrings.unitNeeded[unit] };
   if (value >= min && value <= max) return { value: String(value) };
   const format = (bound: number): string => formatQuantity(bound, unit, adminStrings.languageTag);

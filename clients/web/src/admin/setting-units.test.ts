@@ -1,26 +1,42 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 import { formatQuantity, parseQuantity } from './setting-units.ts';
 
-const CONSOLE_LANGUAGES = Object.keys(LANGUAGES).filter((id) =>
-  readFileSync(new URL(`../i18n/console/${id}.json`, import.meta.url)).includes('"languageTag"'),
-);
-
 describe('setting units', () => {
   it('format and parse durations and sizes', () => {
     assert.equal(formatQuantity(172_800_000, 'ms', 'en'), '2 days');
     assert.equal(formatQuantity(64e6, 'bytes', 'en'), '64 MB');
-    assert.equal(parseQuantity(' 1,5 Stunden ', 'ms'), 5_400_000);
-    assert.equal(parseQuantity('١٫٥ h', 'ms'), 5_400_000);
-    assert.equal(parseQuantity('64mib', 'bytes'), 2 ** 26);
+    assert.equal(parseQuantity(' 1,5 Stunden ', 'ms', 'de'), 5_400_000);
+    assert.equal(parseQuantity('١٫٥ h', 'ms', 'ar'), 5_400_000);
+    assert.equal(parseQuantity('64mib', 'bytes', 'en'), 2 ** 26);
+  });
+
+  it('parse unit names in the user’s language and in English', () => {
+    for (const [language, text] of [
+      ['es', '2 días'],
+      ['fr', '2 jour'],
+      ['ru', '48 часов'],
+      ['ru', '2 days'],
+      ['ja', '2日'],
+      ['ar', 'يومان'],
+    ] as const)
+      assert.equal(parseQuantity(text, 'ms', language), 172_800_000, text);
   });
 
   it('reject ambiguous and invalid durations', () => {
-    for (const text of ['', '30', '6 m', '1,000 days', '-1 day', '5 MB', '99999999999 years'])
-      assert.equal(parseQuantity(text, 'ms'), undefined, text);
+    for (const text of [
+      '',
+      '30',
+      'days',
+      '6 m',
+      '1,000 days',
+      '-1 day',
+      '5 MB',
+      '99999999999 years',
+    ])
+      assert.equal(parseQuantity(text, 'ms', 'en'), undefined, text);
   });
 
   it('parse every formatted value exactly, in every language', () => {
@@ -28,9 +44,9 @@ describe('setting units', () => {
     fc.assert(
       fc.property(fc.nat(5000), scales, (count, scale) => {
         for (const base of ['ms', 'bytes'] as const)
-          for (const language of CONSOLE_LANGUAGES)
+          for (const language of Object.keys(LANGUAGES))
             assert.equal(
-              parseQuantity(formatQuantity(count * scale, base, language), base),
+              parseQuantity(formatQuantity(count * scale, base, language), base, language),
               count * scale,
             );
       }),

@@ -2,19 +2,21 @@
 import { normalizeNumber } from '@parley/sdk/portable/text/typed-input';
 
 export type BaseUnit = 'ms' | 'bytes';
-/** `spellings` covers every language of the client. Each table lists its largest unit first. */
+/** `spellings` are accepted in every language. Each table lists its largest unit first. */
 type Unit = readonly [name: string, size: number, spellings: RegExp];
 
+/** Together, these numbers select every plural form of every language. */
+const PLURAL_SAMPLES = [1, 1.5, 2, 3, 5, 11, 100];
 const DAY_MS = 86_400_000;
 const UNITS: Readonly<Record<BaseUnit, readonly Unit[]>> = {
   ms: [
-    ['year', 365 * DAY_MS, /^(y|years?|jahre?)$/],
-    ['week', 7 * DAY_MS, /^(w|weeks?|wochen?)$/],
-    ['day', DAY_MS, /^(d|days?|tage?)$/],
-    ['hour', 3_600_000, /^(h|hours?|stunden?)$/],
-    ['minute', 60_000, /^(mins?|minute[sn]?)$/],
-    ['second', 1000, /^(s|sec|seconds?|sekunden?)$/],
-    ['millisecond', 1, /^(ms|milliseconds?|millisekunden?)$/],
+    ['year', 365 * DAY_MS, /^(y|years?)$/],
+    ['week', 7 * DAY_MS, /^(w|weeks?)$/],
+    ['day', DAY_MS, /^(d|days?)$/],
+    ['hour', 3_600_000, /^(h|hours?)$/],
+    ['minute', 60_000, /^(mins?|minutes?)$/],
+    ['second', 1000, /^(s|sec|seconds?)$/],
+    ['millisecond', 1, /^(ms|milliseconds?)$/],
   ],
   // As on the command line, MB is decimal and MiB is binary.
   bytes: [
@@ -40,7 +42,11 @@ export function formatQuantity(value: number, base: BaseUnit, language: string):
   if (value === 0 || found === undefined) return String(value);
   const [unit, size] = found;
   if (base === 'bytes') return `${value / size} ${unit}`;
-  return (value / size).toLocaleString(language, {
+  return formatDuration(value / size, unit, language);
+}
+
+function formatDuration(count: number, unit: string, language: string): string {
+  return count.toLocaleString(language, {
     style: 'unit',
     unit,
     unitDisplay: 'long',
@@ -52,12 +58,27 @@ export function formatQuantity(value: number, base: BaseUnit, language: string):
  * Returns undefined for invalid or ambiguous text. A misread retention period would delete messages, so "30" (no
  * unit), "6 m" (minutes or months) and "1,000 days" (one or a thousand) are all rejected.
  */
-export function parseQuantity(text: string, base: BaseUnit): number | undefined {
+export function parseQuantity(text: string, base: BaseUnit, language: string): number | undefined {
+  const { amount, name } = splitQuantity(text);
+  if (amount === 0 && name === '') return 0;
+  for (const [unit, size, spellings] of UNITS[base]) {
+    let count = spellings.test(name) ? amount : undefined;
+    if (base === 'ms')
+      for (const sample of PLURAL_SAMPLES) {
+        const form = splitQuantity(formatDuration(sample, unit, language));
+        // Arabic writes one or two units as a word without a number.
+        if (form.name === name)
+          count ??= amount ?? (form.amount === undefined ? sample : undefined);
+      }
+    if (count === undefined) continue;
+    const value = Math.round(count * size);
+    return Number.isSafeInteger(value) ? value : undefined;
+  }
+  return undefined;
+}
+
+function splitQuantity(text: string): { amount: number | undefined; name: string } {
   const input = normalizeNumber(text).trim().toLowerCase();
-  if (input === '0') return 0;
-  const [, amount = '', name = ''] = /^(\d+(?:[.,]\d{1,2})?)\s*([a-z]+)$/.exec(input) ?? [];
-  const unit = UNITS[base].find(([, , spellings]) => spellings.test(name));
-  if (unit === undefined) return undefined;
-  const value = Math.round(Number(amount.replace(',', '.')) * unit[1]);
-  return Number.isSafeInteger(value) ? value : undefined;
+  const [, amount, name = ''] = /^(\d+(?:[.,]\d{1,2})?)?\s*(\D*)$/.exec(input) ?? [];
+  return { amount: amount === undefined ? undefined : Number(amount.replace(',', '.')), name };
 }
