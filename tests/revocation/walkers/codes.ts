@@ -24,7 +24,7 @@ const NODE = { node: 4, address: 'node-4:8082' };
 const PAYLOAD = Uint8Array.of(1);
 
 export const CODE_WALKERS: readonly Walker<EmptyDatabase>[] = [
-  walkSetupLink('First admin', async ({ stores, signUp }) =>
+  walkSetupLink('Creating the first admin', async ({ stores, signUp }) =>
     stores.administration.setRole(await signUp(), 'admin', Date.now()),
   ),
   walkSetupLink('24 hours', ({ sql }) =>
@@ -32,7 +32,7 @@ export const CODE_WALKERS: readonly Walker<EmptyDatabase>[] = [
   ),
   walkSetupLink('Sign-up', ({ signUp }) => signUp()),
   walkJoinCode('Use', ({ codes }) => codes.redeem('proof')),
-  walkJoinCode('Newer code', ({ codes }) => codes.issue(NODE, 'newer', PAYLOAD)),
+  walkJoinCode('Issuing a newer code', ({ codes }) => codes.issue(NODE, 'newer', PAYLOAD)),
   walkJoinCode('10 minutes', (issuer) => (issuer.nowMs += CODE_TTL_MS)),
   {
     event: 'Address change',

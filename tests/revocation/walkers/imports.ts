@@ -15,7 +15,7 @@ const ROWS = {
 };
 
 export const IMPORT_WALKERS: readonly Walker<ServerUnderTest>[] = HISTORY_KINDS.map((format) => ({
-  event: 'Later import without it',
+  event: 'Importing an export that changes or omits it',
   variant: format,
   // Slack exports no roles, and Mattermost identifies people by their usernames.
   rows: Object.values(ROWS).filter(

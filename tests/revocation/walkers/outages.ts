@@ -101,12 +101,12 @@ function createWalker(
 }
 
 export const OUTAGE_WALKERS: readonly Walker<FreshIdentity>[] = [
-  createWalker('Logged revocation', (subject) => subject.revokeInLog()),
+  createWalker('Revocation in the account log', (subject) => subject.revokeInLog()),
   createWalker('Erasure', eraseAndMessage),
   createWalker('Key rotation', ({ node }) => node.identity.rotateSigningKey()),
   createWalker('Later refreshes', (subject) => subject.refresh(2)),
   {
-    event: 'Lost refresh',
+    event: 'Refresh lost in a failover',
     rows: ['Session'],
     async prepare({ bench }) {
       // The shared database is emptied before each test.

@@ -18,7 +18,7 @@ export const PROFILE_WALKERS: readonly Walker<Scenario>[] = [
       ),
   },
   {
-    event: 'Later JWT',
+    event: 'Sign-in with a newer JWT',
     rows: [ROW],
     prepare: (scenario) => copyProfile(scenario, (id) => exchangeJwt(scenario, id, NEW)),
   },

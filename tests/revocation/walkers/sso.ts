@@ -19,7 +19,7 @@ const ROLE = 'Admin role from SSO';
 const GROUPS = 'Groups from SSO';
 const NAME = 'Name from SSO';
 const ADDRESS = 'Address from SSO';
-const ONE_CLICK = 'SSO without credentials';
+const ONE_CLICK = 'SSO sign-in without a password prompt';
 const EARLIER = 'Earlier password, 2FA, sessions and device keys';
 const WEBHOOK = "SSO user's incoming webhook";
 const LINK = "SSO admin's sign-up link";
@@ -101,12 +101,12 @@ const PROBES: Readonly<Record<string, (user: Colleague) => Probe | Promise<Probe
 
 export const SSO_WALKERS: readonly Walker<Company>[] = [
   walk(
-    'Provider disabling',
+    'Disabling at the provider',
     [SESSION, NOTIFICATIONS, ROLE, GROUPS, WEBHOOK, ROLE_WEBHOOK, LINK, INVITATION],
     (user) => user.update({ isDisabled: true }),
   ),
   {
-    ...walk('Provider disabling', [SESSION, ROLE], ({ company, login }) =>
+    ...walk('Disabling at the provider', [SESSION, ROLE], ({ company, login }) =>
       company.provider.putUser(login, undefined),
     ),
     variant: 'by deletion',
@@ -114,11 +114,11 @@ export const SSO_WALKERS: readonly Walker<Company>[] = [
   walk('Leaving the required group', [SESSION, ROLE, GROUPS, LINK, INVITATION], (user) =>
     user.update({ groups: ['/admins', '/crew'] }),
   ),
-  walk('Leaving its group', [ROLE, GROUPS, LINK], (user) => user.update({ groups: ['/staff'] })),
-  walk('Provider edit', [NAME, ADDRESS], (user) =>
+  walk('Leaving the mapped group', [ROLE, GROUPS, LINK], (user) => user.update({ groups: ['/staff'] })),
+  walk('Edit at the provider', [NAME, ADDRESS], (user) =>
     user.update({ name: 'Ida Berg', email: `new.${user.email}` }),
   ),
-  walk('Unverified replacement', [ADDRESS], (user) =>
+  walk('Change to an unverified address', [ADDRESS], (user) =>
     user.update({ email: `new.${user.email}`, isUnverified: true }),
   ),
   walk('Provider outage', [SESSION, ROLE], async (user) => {
