@@ -114,7 +114,9 @@ export const SSO_WALKERS: readonly Walker<Company>[] = [
   walk('Leaving the required group', [SESSION, ROLE, GROUPS, LINK, INVITATION], (user) =>
     user.update({ groups: ['/admins', '/crew'] }),
   ),
-  walk('Leaving the mapped group', [ROLE, GROUPS, LINK], (user) => user.update({ groups: ['/staff'] })),
+  walk('Leaving the mapped group', [ROLE, GROUPS, LINK], (user) =>
+    user.update({ groups: ['/staff'] }),
+  ),
   walk('Edit at the provider', [NAME, ADDRESS], (user) =>
     user.update({ name: 'Ida Berg', email: `new.${user.email}` }),
   ),
