@@ -17,6 +17,16 @@ describe('recovery advice', () => {
     assert.match(external, /Neither the file store/);
   });
 
+  it('says what to do about forward secrecy', () => {
+    const restored = {
+      ...{ hadAccounts: false, isWhole: true, repairedParts: 0, untilMs: 1, accountsTimeMs: 1 },
+      notices: {},
+      lostFileNames: [],
+    };
+    const report = formatRestoreReport(restored, { hasLocalFiles: true }).join('\n');
+    assert.match(report, /PARLEY_FORWARD_SECRECY.*ask all users to open Parley/);
+  });
+
   it('says who a restore signs out, and what keeping sessions risks', () => {
     const sessions = {
       ...({ source: 'backup', backupTimeMs: 1, areKept: false } as const),

@@ -23,6 +23,9 @@ const RELEASE = 'Release them again if they no longer apply.';
 /** A restore needs an empty data directory, so it never sees the files that were stored there. */
 const LOCAL_FILES_ADVICE =
   'These backups have no intact copy, but the "media" folder of the old data directory may. Keep that directory, and copy the files back after the restore (docs/operate/recover-from-a-failure.md).';
+/** The setting may have been on after the backup, so the report cannot know whether this applies. */
+const FORWARD_SECRECY_ADVICE =
+  'If PARLEY_FORWARD_SECRECY was ever on, ask all users to open Parley once the server runs. Until a user does, new encrypted messages to that user can be lost (docs/concepts/forward-secrecy.md).';
 
 const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: string]>> = {
   returnedAccounts: [
@@ -124,7 +127,7 @@ export function formatRestoreReport(
       `  ${kind === 'lostFiles' && hasLocalFiles ? LOCAL_FILES_ADVICE : advice}`,
     );
   }
-  return [...lines, ...describeDamage(restored)];
+  return [...lines, ...describeDamage(restored), FORWARD_SECRECY_ADVICE];
 }
 
 /** Lists who will be signed out, and how to prevent that. */
