@@ -748,7 +748,7 @@ GetKeysResponse.accounts: Accounts that have no keys are omitted.
 AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Unless the account is \`stranded\`, a device also counts if it has written the vault entry \`capable/<deviceId>\`. Always false for bots.
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
-AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots.
+AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots, and if you or the user has blocked the other.
 AccountKeys.locked: True if the signed-in device that the user used most recently does not have the keys. Always false for bots, and for users who hide their last-seen time from you.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.

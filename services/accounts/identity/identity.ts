@@ -476,10 +476,17 @@ export class Identity {
     const found = await this.#publicKeys.find(caller, userIds);
     // `locked` changes when a user switches devices, so it reveals their activity.
     const lockedIds = found.filter(({ locked }) => locked).map(({ userId }) => userId);
-    const hiding = await this.#profiles.filterHidingLastSeen(caller.userId, lockedIds);
-    return found.map(({ locked, ...keys }) =>
-      locked && !hiding.includes(keys.userId) ? { ...keys, locked } : keys,
-    );
+    // `stranded` warns a sender that messages may be lost, so only a block hides it.
+    const strandedIds = found.filter(({ stranded }) => stranded).map(({ userId }) => userId);
+    const [hiding, blocked] = await Promise.all([
+      this.#profiles.filterHidingLastSeen(caller.userId, lockedIds),
+      this.#profiles.filterBlocked(caller.userId, strandedIds),
+    ]);
+    return found.map(({ locked, stranded, ...keys }) => ({
+      ...keys,
+      ...(locked && !hiding.includes(keys.userId) && { locked }),
+      ...(stranded && !blocked.includes(keys.userId) && { stranded }),
+    }));
   }
 
   /** Exclusively claims one key package for each of up to 200 users. Rejects with KEYS_EXHAUSTED if any of them has run out. */

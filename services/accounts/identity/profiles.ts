@@ -117,6 +117,14 @@ export class Profiles {
       .map((row) => row.userId);
   }
 
+  /** Returns the users who have blocked `viewer`, or whom `viewer` has blocked. */
+  async filterBlocked(viewer: UserId, userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    const others = userIds.filter((userId) => userId !== viewer);
+    if (others.length === 0) return [];
+    const relations = await this.#getRelations(viewer, others);
+    return relations.filter(({ isBlocked }) => isBlocked).map(({ userId }) => userId);
+  }
+
   async filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     if (userIds.length > HIDING_MAX)
       throw fieldError('ids', `at most ${HIDING_MAX} ids are allowed per request`);

@@ -175,6 +175,19 @@ describe('account keys', () => {
     assert.equal(await isLockedFor(bob), false);
   });
 
+  it('does not report stranded keys to a user whom their owner has blocked', async () => {
+    const { identity } = node;
+    await identity.putKeys(ann, buildPutRequest(['a']));
+    const browser = await anotherDevice('ann');
+    await identity.revokeSession(ann, 'current');
+    const isStrandedFor = async (viewer: Caller): Promise<boolean> =>
+      (await identity.findKeys(viewer, [ann.userId]))[0]?.stranded === true;
+    await identity.updateMe(browser, { privacy: { lastSeen: 'none' } });
+    assert.equal(await isStrandedFor(bob), true);
+    await identity.setContact(browser, bob.userId, 'blocked');
+    assert.deepEqual([await isStrandedFor(browser), await isStrandedFor(bob)], [true, false]);
+  });
+
   it('an account stays ready with a device that can be linked, unless its keys are stranded', async () => {
     const { identity } = node;
     await identity.putKeys(ann, buildPutRequest(['a']));

@@ -164,7 +164,7 @@ export type AccountKeys = Message<"parley.client.v1.AccountKeys"> & {
 
   /**
    * True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new
-   * encrypted conversation. Always false for bots.
+   * encrypted conversation. Always false for bots, and if you or the user has blocked the other.
    *
    * @generated from field: bool stranded = 6;
    */
