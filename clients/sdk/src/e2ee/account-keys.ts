@@ -234,6 +234,13 @@ export class AccountKeys {
     });
   }
 
+  /** Locks this device if another one has reset the keys. Unlike `check`, it usually takes one request. */
+  async checkForReset(): Promise<void> {
+    const own = (await this.fetchPublished([])).get(this.#options.client.me());
+    if (own !== undefined && own.accountKey !== this.#record?.secrets?.publicKey)
+      await this.check();
+  }
+
   /** Returns the users' published keys, and whether each user is ready for encryption. */
   async fetchPublished(users: readonly UserId[]): Promise<ReadonlyMap<UserId, PublishedKey>> {
     const request = users.length === 0 ? {} : { userIds: users };
@@ -488,9 +495,12 @@ export class AccountKeys {
     if (!client.isOptional() && !found.has(capable))
       await this.#vault.put(capable, Uint8Array.of(1), 0).catch(ignorePermanent);
     this.#isRotationDue = found.has(ROTATE);
-    await this.#adopt(found.get(keys));
     const packages = found.get(PACKAGES);
     const vaultNumber = packages === undefined ? 0 : readKeyNumber(packages.sealed);
+    await this.#adopt(
+      found.get(keys),
+      (number) => number >= vaultNumber || this.renewal.lacksOnlyScheduledKey(found, number),
+    );
     const mayHaveNewId =
       usesRenewals &&
       this.#record?.secrets?.publicKey === own.accountKey &&
@@ -534,7 +544,8 @@ export class AccountKeys {
     // The server deletes this entry when it removes the device.
     const used = found.get(this.#entryName('keys'));
     const isLinking = this.#getRecord().code !== undefined;
-    if (used === undefined || isLinking || !this.renewal.lacksOnlyScheduledKey(found)) return;
+    if (used === undefined || isLinking) return;
+    if (!this.renewal.lacksOnlyScheduledKey(found, this.keyNumber)) return;
     await this.#signDevice(found.get(this.#entryName('device')));
     await this.#vault.put(used.name, undefined, used.version).catch(ignoreConflict);
   }
@@ -559,8 +570,13 @@ export class AccountKeys {
    * Accepts keys that another device encrypted for this device. They must either extend the keys that this device
    * already has, or be the account's keys, authenticated by the code that this device displayed. The server could also
    * encrypt data for this device, but it does not know the existing keys or the code.
+   *
+   * An approval uses up the code only if `canUnlock` accepts its newest vault key, so the user can enter the code again.
    */
-  async #adopt(entry: VaultEntry | undefined): Promise<boolean> {
+  async #adopt(
+    entry: VaultEntry | undefined,
+    canUnlock: (keyNumber: number) => boolean = () => true,
+  ): Promise<boolean> {
     if (entry === undefined) return false;
     const { deviceKey, secrets, code } = this.#getRecord();
     const open = (device: DeviceIdentity): Promise<Handover | undefined> =>
@@ -584,7 +600,7 @@ export class AccountKeys {
       return true;
     }
     const given = code === undefined ? undefined : await open({ ...this.#getDevice(), code });
-    if (given === undefined) return false;
+    if (given === undefined || !canUnlock(given.vaultKeys[0]?.number ?? 0)) return false;
     await this.#save({ secrets: await this.#receive(given), code: undefined, isUnused: false });
     return true;
   }
@@ -610,17 +626,12 @@ export class AccountKeys {
   async #distribute(): Promise<void> {
     const { userId } = this.#getDevice();
     // The recovery key's secrets include the IDs that the listing revokes.
-    if (this.#record?.isAlone) await this.#listRecipients();
+    const listed = (await this.#listRecipients()).map(parseDeviceId);
     // A renewal excludes no device, so it must not retire a recovery key that is being created.
     const mode = this.#record?.isRenewing ? 'renewal' : 'rotation';
     const found = await this.#retry(() => this.#recovery.update(mode));
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
-    if (this.renewal.isEnabled) await this.#sendKeysToAll();
-    else
-      for (const entry of await this.#listRecipients()) {
-        const device = { userId, deviceId: parseDeviceId(entry) };
-        await this.#sendKeys(device, entry.sealed, this.#getSecrets());
-      }
+    await this.#sendKeysToRecipients();
     const secrets = this.#getSecrets();
     if (this.#record?.isRenewing === true) {
       // A device may have created a recovery key before it received the new vault key.
@@ -629,21 +640,37 @@ export class AccountKeys {
       return this.#save({ isChanging: false, isRenewing: undefined });
     }
     await this.#packages.generate(toAccount(userId, secrets), secrets.vaultKeys, 'all');
+    // Until `packages` had the new key, a device could finish linking with the old one.
+    const recipients = (await this.#listRecipients()).map(parseDeviceId);
+    if (recipients.some((id) => !listed.includes(id))) await this.#sendKeysToRecipients();
     await this.#finishRotation();
     await this.#save({ isChanging: false });
   }
 
+  async #sendKeysToRecipients(): Promise<void> {
+    if (this.renewal.isEnabled) return this.#sendKeysToAll();
+    await this.#sendKeysToAll('device');
+    // A device whose storage has failed needs this entry after a restart.
+    const ownKey = fromBase64(this.#getRecord().deviceKey.publicKey);
+    await this.#sendKeys(this.#getDevice(), ownKey, this.#getSecrets());
+  }
+
   /**
-   * A renewal can overlap with another key change, and the two then overwrite each other's entries. Each device reads
+   * Two key changes can overlap, and they then overwrite each other's entries. Each device reads
    * its own entry last, so at least one of them finds the other's key, and sends both.
    */
-  #sendKeysToAll(): Promise<void> {
+  #sendKeysToAll(keyKind: 'handover' | 'device' = 'handover'): Promise<void> {
     const own = this.#getDevice();
     return this.#retry(async () => {
       // Keys that arrive later may exclude a device in this list.
       const secrets = this.#getSecrets();
       const account = toAccount(own.userId, secrets);
-      const keys = await this.#handover.findRecipientKeys(account, await this.#listRecipients());
+      const entries = await this.#listRecipients();
+      const keys =
+        keyKind === 'handover'
+          ? await this.#handover.findRecipientKeys(account, entries)
+          : new Map(entries.map((entry) => [parseDeviceId(entry), entry.sealed]));
+      keys.delete(own.deviceId);
       for (const [deviceId, key] of keys) await this.#sendKeys({ ...own, deviceId }, key, secrets);
       const name = this.#entryName('keys');
       await this.#adopt((await this.#vault.read(name)).get(name));

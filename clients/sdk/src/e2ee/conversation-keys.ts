@@ -316,6 +316,9 @@ export class ConversationKeys {
     if (own === undefined) throw lockedError();
     const next = await this.#extendGroup(own, wanted);
     if (next !== undefined) return next;
+    // A group that starts with a replaced account key would exclude the device that reset the keys.
+    await account.checkForReset();
+    if (account.account === undefined) throw lockedError();
     const groupId = new TextEncoder().encode(`${id}/${toBase64(randomBytes(ID_BYTES))}`);
     const { people: users, place } = wanted;
     const add = await this.#claimPackages([...users.keys()].filter((user) => user !== client.me()));

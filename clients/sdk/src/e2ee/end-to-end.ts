@@ -384,7 +384,13 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (isSealed) await this.#waitForKeys(opened.account, sealing.onWait);
     const keys = this.#getKeys(id, opened);
     const isOutdated = isSealed && client.conversation(id)?.encryption !== 'mls';
-    const sealer = await keys.getSecretFor(body, sealing, isOutdated);
+    const wasLocked = this.isLocked();
+    const sealer = await keys.getSecretFor(body, sealing, isOutdated).catch((error: unknown) => {
+      if (wasLocked || !this.isLocked()) throw error;
+      return 'locked' as const;
+    });
+    // The device has just found that its keys were replaced, so the message waits like those of any locked device.
+    if (sealer === 'locked') return this.#encrypt(id, body, sealing);
     const own = opened.account.account;
     if (sealer === undefined || own === undefined) {
       // Never fall back to plaintext, regardless of what the server reports.

@@ -5,7 +5,7 @@
  */
 import type { HostPort } from '../host.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
-import { getReason } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import { encodeJson } from './device-keys.ts';
 import type { Account, Groups, PackageKeys } from './group.ts';
 import { arePackagesLow, DAY_MS } from './key-upkeep.ts';
@@ -14,6 +14,7 @@ import {
   type Call,
   decryptEntry,
   encryptEntry,
+  readKeyNumber,
   type Vault,
   type VaultEntry,
   type VaultKey,
@@ -143,7 +144,13 @@ export class OwnPackages {
       const entry = (await vault.read(PACKAGES)).get(PACKAGES);
       await this.take(entry, keys);
       const isForeign = entry !== undefined && entry.version !== this.#version;
-      if (isForeign && accountKey !== undefined) await call('Keys.Put', { accountKey });
+      if (isForeign && accountKey !== undefined) {
+        // The entry holds the only copy of the private keys that a concurrent rotation or reset has created.
+        const [stored, { number, renews }] = [readKeyNumber(entry.sealed), keys[0] as VaultKey];
+        if (stored > number || (stored === number && renews !== undefined))
+          throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+        await call('Keys.Put', { accountKey });
+      }
       const kept = [...this.#packages.map(encodePackage), ...made]
         .filter(([ref]) => !deleted.includes(ref))
         .slice(-KEPT_MAX);

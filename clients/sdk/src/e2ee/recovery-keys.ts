@@ -24,9 +24,9 @@ import {
 } from './recovery-entry.ts';
 import type { Bytes, Suite } from './suite.ts';
 import {
-  getRotatedKeyNumber,
   decryptEntry,
   encryptEntry,
+  listKeysSinceRotation,
   readKeyNumber,
   type Vault,
   type VaultEntry,
@@ -240,7 +240,8 @@ export class RecoveryKeys {
     const offered = seen !== undefined && shared?.key?.id === seen ? shared.key : undefined;
     // A removed device can write with a key from before the rotation, so such a record can restrict a key but not introduce one.
     const isCurrent =
-      entry !== undefined && readKeyNumber(entry.sealed) >= getRotatedKeyNumber(vaultKeys);
+      entry !== undefined &&
+      (await decryptEntry(entry, listKeysSinceRotation(vaultKeys))) !== undefined;
     const isTrusted = isCurrent || (offered !== undefined && this.#isOwn(offered));
     const key = held ?? (isTrusted ? offered : undefined);
     const retired = [...(shared?.retired ?? [])];

@@ -1,13 +1,14 @@
 /** Interleaves a change of the vault key with a recovery, a link and a new recovery key, at each of their requests. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO } from '../../test/client-fixture.ts';
+import { ANA, BO, CY } from '../../test/client-fixture.ts';
 import type { E2eeDevice } from '../../test/e2ee-device.ts';
 import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
 import { decryptRecording } from '../../test/e2ee-forensics.ts';
 import type { AnyRequest, Log } from '../../test/e2ee-server.ts';
 import { createRandom } from '../../test/random.ts';
 import { SeededScheduler } from '../../test/scheduler.ts';
+import { directConversationId } from '../protocol/ids.ts';
 import { DAY_MS } from './key-upkeep.ts';
 
 interface Pause {
@@ -211,6 +212,26 @@ describe('a concurrent change of the vault key', function () {
       await race.phone.port.stop();
       await race.assertReads(() => race.recover(code), at);
       return pause;
+    }));
+
+  it("keeps the key packages of a rotation that has the scheduled key's number", () =>
+    runRace(async (race) => {
+      const { laptop, phone } = race;
+      const rotation = pauseAt(phone, ({ prefix }) => prefix === 'device/');
+      const rotating = phone.e2ee.changeKeys();
+      await phone.until(() => rotation.isReached);
+      const isClaimed = fromClaim();
+      const renewal = await race.renewUntil(
+        (request) => isClaimed(request) && request.names?.join() === 'packages',
+      );
+      assert.ok(renewal.isReached);
+      rotation.release();
+      await rotating;
+      await race.resume(renewal);
+      const id = directConversationId(ANA, CY);
+      await (await race.startReadyDevice(CY, 'cy')).write(id, 'Hello');
+      for (const device of [laptop, phone])
+        assert.deepEqual(await readTexts(device, id), ['Hello']);
     }));
 
   it('leaves no handover key that opens the old vault key', () =>

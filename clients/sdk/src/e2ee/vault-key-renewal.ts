@@ -130,11 +130,11 @@ export class VaultKeyRenewal {
     }
   }
 
-  /** Whether the vault uses the key after this device's newest, and that key was claimed for a renewal. */
-  lacksOnlyScheduledKey(found: ReadonlyMap<string, VaultEntry>): boolean {
+  /** Whether the vault uses the key after `keyNumber`, and that key was claimed for a renewal. */
+  lacksOnlyScheduledKey(found: ReadonlyMap<string, VaultEntry>, keyNumber: number): boolean {
     const packages = found.get(PACKAGES);
     if (packages === undefined || found.has(ROTATE)) return false;
-    const next = this.#newestKeyNumber + 1;
+    const next = keyNumber + 1;
     return (
       readKeyNumber(packages.sealed) === next && parseClaim(found.get(RENEWAL)).keyNumber === next
     );

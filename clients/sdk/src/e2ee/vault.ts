@@ -126,6 +126,12 @@ export function getRotatedKeyNumber(keys: readonly VaultKey[]): number {
   return Math.max(0, ...keys.map(({ number, renews }) => renews ?? number));
 }
 
+/** Omits a scheduled key that raced with the latest rotation, because the removed device may have received it. */
+export function listKeysSinceRotation(keys: readonly VaultKey[]): VaultKey[] {
+  const rotated = getRotatedKeyNumber(keys);
+  return keys.filter(({ number, renews }) => (renews ?? number) === rotated);
+}
+
 /** Returns undefined if none of the keys can decrypt the entry. */
 export async function decryptEntry(
   { name, sealed }: Pick<VaultEntry, 'name' | 'sealed'>,

@@ -1,0 +1,193 @@
+/** Checks what a device does with keys that another device has just replaced. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { ANA, BO } from '../../test/client-fixture.ts';
+import type { E2eeDevice } from '../../test/e2ee-device.ts';
+import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
+import { type AnyRequest, PACKAGES_MAX } from '../../test/e2ee-server.ts';
+import { createRandom } from '../../test/random.ts';
+import { SeededScheduler } from '../../test/scheduler.ts';
+import { toBase64 } from '../media/bytes.ts';
+import type { DeviceRecord } from './device-record.ts';
+import { encodeJson, mergeKeys } from './device-keys.ts';
+import { randomBytes } from './suite.ts';
+import { encryptEntry } from './vault.ts';
+
+interface Household {
+  readonly fixture: E2eeFixture;
+  readonly turns: SeededScheduler;
+  /** The laptop and the phone are Ana's. */
+  readonly laptop: E2eeDevice;
+  readonly phone: E2eeDevice;
+  readonly bo: E2eeDevice;
+}
+
+function withHousehold(test: (household: Household) => Promise<void>): () => Promise<void> {
+  return () => {
+    const turns = new SeededScheduler(createRandom(1));
+    return turns.run(async () => {
+      const fixture = new E2eeFixture(turns);
+      const laptop = await fixture.startReadyDevice(ANA, 'laptop');
+      const bo = await fixture.startReadyDevice(BO, 'bo');
+      const phone = await fixture.linkDevice(ANA, 'phone', laptop);
+      await turns.idle();
+      await test({ fixture, turns, laptop, phone, bo });
+    });
+  };
+}
+
+/** Runs the action just before the server handles the device's first request that matches. */
+function runBefore(
+  device: E2eeDevice,
+  matches: (request: AnyRequest) => boolean,
+  action: () => Promise<unknown>,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    device.onRequest = (_, request) => {
+      if (!matches(request)) return undefined;
+      device.onRequest = undefined;
+      return action().then(() => resolve(), reject);
+    };
+  });
+}
+
+function readRecord({ storage }: E2eeDevice): DeviceRecord {
+  return storage.get('e2ee/account')?.value as DeviceRecord;
+}
+
+describe('a running device whose keys were reset', () => {
+  for (const kind of ['DM', 'group'])
+    it(
+      `holds its first message to a new ${kind} until it is linked again`,
+      withHousehold(async ({ fixture, turns, laptop, phone, bo }) => {
+        await laptop.e2ee.beginAnew();
+        await turns.idle();
+        const id = kind === 'DM' ? DM : fixture.server.createGroup(1, [ANA, BO]).id;
+        const writing = phone.write(id, 'question');
+        await turns.idle();
+        assert.deepEqual(fixture.getKinds(id).filter(Boolean), []);
+        assert.equal(phone.e2ee.state.get().phase, 'locked');
+        await laptop.e2ee.approve((await phone.e2ee.link()).code);
+        await writing;
+        await bo.write(id, 'answer');
+        assert.deepEqual(await readTexts(laptop, id), ['question', 'answer']);
+      }),
+    );
+});
+
+describe('a device that adds key packages while another device changes the keys', () => {
+  it(
+    'keeps the private keys that the rotation stored',
+    withHousehold(async ({ fixture, turns, laptop, phone, bo }) => {
+      const userIds = Array.from({ length: PACKAGES_MAX }, () => ANA);
+      fixture.server.call(BO, 'bo', 'Keys.Claim', { userIds });
+      let resume: () => void = () => undefined;
+      const resumed = new Promise<void>((resolve) => (resume = resolve));
+      let isPaused = false;
+      void runBefore(
+        phone,
+        ({ names }) => (isPaused = names?.join() === 'packages'),
+        () => resumed,
+      );
+      phone.port.online();
+      await phone.until(() => isPaused);
+      await laptop.e2ee.changeKeys();
+      resume();
+      await turns.idle();
+      await bo.write(DM, 'Hello');
+      assert.deepEqual(await readTexts(laptop), ['Hello']);
+    }),
+  );
+});
+
+describe('two devices that rotate the keys at once', () => {
+  it(
+    'receive both keys',
+    withHousehold(async ({ turns, laptop, phone }) => {
+      const rotating = runBefore(
+        laptop,
+        ({ prefix }) => prefix === 'device/',
+        () => phone.e2ee.changeKeys(),
+      );
+      await Promise.all([rotating, laptop.e2ee.changeKeys()]);
+      for (const device of [laptop, phone]) device.port.online();
+      await turns.idle();
+      for (const device of [laptop, phone])
+        assert.deepEqual(
+          readRecord(device).secrets?.vaultKeys.map(({ number }) => number),
+          [2, 2, 1],
+        );
+    }),
+  );
+});
+
+describe('a device that is being linked', () => {
+  it(
+    'receives the key of a rotation that had already listed the devices',
+    withHousehold(async ({ fixture, turns, laptop, phone }) => {
+      const tablet = await fixture.startDevice(ANA, 'tablet');
+      const { code, linked } = await tablet.e2ee.link();
+      const linking = runBefore(
+        laptop,
+        ({ name }) => name === 'keys/phone',
+        () => phone.e2ee.approve(code).then(() => linked),
+      );
+      await Promise.all([linking, laptop.e2ee.changeKeys()]);
+      await laptop.write(DM, 'Hello');
+      tablet.port.online();
+      await turns.idle();
+      assert.deepEqual([tablet.isReady, await readTexts(tablet)], [true, ['Hello']]);
+    }),
+  );
+
+  it(
+    'accepts its displayed code again if a rotation outdated the first approval',
+    withHousehold(async ({ fixture, turns, laptop, phone }) => {
+      const tablet = await fixture.startDevice(ANA, 'tablet');
+      const { code } = await tablet.e2ee.link();
+      await tablet.port.stop();
+      await turns.idle();
+      await phone.e2ee.approve(code);
+      await laptop.e2ee.changeKeys();
+      await laptop.write(DM, 'Hello');
+      tablet.port.online();
+      await turns.idle();
+      assert.equal(tablet.isReady, false);
+      await phone.e2ee.approve(code);
+      tablet.port.online();
+      await turns.idle();
+      assert.deepEqual([tablet.isReady, await readTexts(tablet)], [true, ['Hello']]);
+    }),
+  );
+});
+
+describe('a scheduled key that a removed device has', () => {
+  it(
+    "introduces no recovery key, although it has the rotation's number",
+    withHousehold(async ({ fixture, turns, laptop, phone }) => {
+      const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
+      const thief = await fixture.linkDevice(ANA, 'thief', phone);
+      const planted = await thief.e2ee.newRecoveryCode();
+      await turns.idle();
+      await thief.port.stop();
+      const entry = vault.get('recovery') ?? assert.fail();
+      for (const name of ['recovery', 'recovery-key']) vault.delete(name);
+      await laptop.e2ee.changeKeys(['thief']);
+      // A concurrent renewal leaves the laptop with two keys of the same number.
+      const scheduled = { number: 2, key: toBase64(randomBytes(32)), renews: 1 };
+      const { secrets = assert.fail(), ...record } = readRecord(laptop);
+      const vaultKeys = mergeKeys(secrets.vaultKeys, [scheduled]);
+      const value = { ...record, secrets: { ...secrets, vaultKeys } };
+      laptop.storage.set('e2ee/account', { key: ['e2ee', 'account'], value });
+      laptop.restart();
+      const knownBy = [readRecord(phone).deviceKey.publicKey];
+      const key = { ...readRecord(thief).recovery?.key, knownBy };
+      const sealed = toBase64(await encryptEntry('recovery-key', encodeJson({ key }), scheduled));
+      vault.set('recovery', entry).set('recovery-key', { version: 9, sealed });
+      await laptop.start();
+      await turns.idle();
+      const device = await fixture.startDevice(ANA, 'new');
+      await assert.rejects(device.e2ee.recover(planted), { reason: 'BAD_FIELD' });
+    }),
+  );
+});
