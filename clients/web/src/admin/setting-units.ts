@@ -42,11 +42,11 @@ export function formatQuantity(value: number, base: BaseUnit, language: string):
   if (value === 0 || found === undefined) return String(value);
   const [unit, size] = found;
   if (base === 'bytes') return `${value / size} ${unit}`;
-  return formatDuration(value / size, unit, language);
+  return createUnitFormat(unit, language).format(value / size);
 }
 
-function formatDuration(count: number, unit: string, language: string): string {
-  return count.toLocaleString(language, {
+function createUnitFormat(unit: string, language: string): Intl.NumberFormat {
+  return new Intl.NumberFormat(language, {
     style: 'unit',
     unit,
     unitDisplay: 'long',
@@ -63,13 +63,15 @@ export function parseQuantity(text: string, base: BaseUnit, language: string): n
   if (amount === 0 && name === '') return 0;
   for (const [unit, size, spellings] of UNITS[base]) {
     let count = spellings.test(name) ? amount : undefined;
-    if (base === 'ms')
+    if (base === 'ms') {
+      const format = createUnitFormat(unit, language);
       for (const sample of PLURAL_SAMPLES) {
-        const form = splitQuantity(formatDuration(sample, unit, language));
+        const form = splitQuantity(format.format(sample));
         // Arabic writes one or two units as a word without a number.
         if (form.name === name)
           count ??= amount ?? (form.amount === undefined ? sample : undefined);
       }
+    }
     if (count === undefined) continue;
     const value = Math.round(count * size);
     return Number.isSafeInteger(value) ? value : undefined;

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { compileCatalog, mergeStrings } from '@parley/sdk/portable/i18n/catalog';
-import { readMessages } from '../../../i18n/read-messages.ts';
+import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
+import { readCatalogFile, readMessages } from '../../../i18n/read-messages.ts';
 import { ENGLISH } from '../../../i18n/testing.ts';
 import type { Messages } from './console.gen.ts';
-import deAdmin from './console/de.json' with { type: 'json' };
 import enAdmin from './console/en.json' with { type: 'json' };
 import { loadCatalog } from './load-catalog.ts';
 import { resolveLocale } from './strings.ts';
@@ -73,7 +73,9 @@ describe('languages', () => {
   });
 
   it('give each setting in the console its own label', () => {
-    for (const catalog of [enAdmin, deAdmin])
+    for (const language of Object.keys(LANGUAGES)) {
+      const file = readCatalogFile(`clients/web/src/i18n/console/${language}.json`);
+      const catalog = mergeStrings(enAdmin, file);
       for (const { settingTexts } of [
         catalog,
         mergeStrings(catalog, catalog.inWorkspace),
@@ -82,7 +84,9 @@ describe('languages', () => {
         assert.deepEqual(
           labels.filter((label, index) => labels.indexOf(label) !== index),
           [],
+          language,
         );
       }
+    }
   });
 });
