@@ -59,7 +59,7 @@ function ApplicationList(): ReactNode {
               <Flag id={name} name={name} group />
               <span className="stack grow">
                 <span className="name clip">{name}</span>
-                <span className="under clip">{apps.states[state]}</span>
+                <span className="under">{apps.states[state]}</span>
               </span>
               {state !== 'deleting' && <Icon name="next" size={18} />}
             </a>
