@@ -45,7 +45,7 @@ export function ClaimRow(props: ClaimRowProps): ReactNode {
             {name}
           </span>
           <span className="under clip">
-            {hasArrived ? `@${username}` : (email ?? adminStrings.noClaimEmail)}
+            <bdi>{hasArrived ? `@${username}` : (email ?? adminStrings.noClaimEmail)}</bdi>
             {claim.confirmed === true && ` · ${adminStrings.claimConfirmed}`}
           </span>
           <span className={state === 'failed' ? 'under bad' : 'under'} data-state={state}>

@@ -47,7 +47,9 @@ function UserGroupList(): ReactNode {
             <a className="person pick" href={buildLink('user-groups', group.userGroupId)}>
               <Flag id={group.userGroupId} name={group.handle} group />
               <span className="stack grow">
-                <span className="name clip">@{group.handle}</span>
+                <span className="name clip">
+                  <bdi>@{group.handle}</bdi>
+                </span>
                 <span className="under clip">{describeGroup(group)}</span>
               </span>
               <Icon name="next" size={18} />
@@ -76,7 +78,9 @@ function UserGroupDetails({ userGroupId }: { userGroupId: string }): ReactNode {
       <div className="admin-who">
         <Flag id={userGroupId} name={group.handle} group size="large" />
         <span className="stack">
-          <span className="part-title clip">@{group.handle}</span>
+          <span className="part-title clip">
+            <bdi>@{group.handle}</bdi>
+          </span>
           <span className="note">{describeGroup(group)}</span>
           <code className="note clip">{userGroupId}</code>
         </span>
@@ -161,7 +165,7 @@ function MemberRow({ user, children }: { user: Member; children: ReactNode }): R
           {getDisplayName(user)}
         </span>
         <span className="under clip">
-          @{user.username}
+          <bdi>@{user.username}</bdi>
           {isDisabled && ` · ${adminStrings.disabled}`}
         </span>
       </span>

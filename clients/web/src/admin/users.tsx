@@ -95,7 +95,9 @@ function UserDetails({ named }: { named: string }): ReactNode {
           <span className="part-title clip" dir="auto">
             {getDisplayName(user)}
           </span>
-          <span className="muted clip">@{user.username}</span>
+          <span className="muted clip">
+            <bdi>@{user.username}</bdi>
+          </span>
         </span>
       </div>
       <DetailList
