@@ -1,7 +1,7 @@
 /** The operator's terms of service and privacy policy. */
-import { View } from 'react-native';
+import { Pressable, StyleSheet, View } from 'react-native';
 import { strings } from '../i18n/strings.ts';
-import { Button, Label, openLink } from '../ui/controls.tsx';
+import { Label, openLink } from '../ui/controls.tsx';
 import type { ServerInfo } from './find-server.ts';
 
 interface LegalLinksProps {
@@ -19,10 +19,26 @@ export function LegalLinks({ server, isSignedIn = false }: LegalLinksProps) {
           {strings.termsConsent}
         </Label>
       )}
-      {!!termsUrl && <Button label={strings.termsOfService} onPress={() => openLink(termsUrl)} />}
-      {!!privacyUrl && (
-        <Button label={strings.privacyPolicy} onPress={() => openLink(privacyUrl)} />
-      )}
+      <View style={styles.links}>
+        {!!termsUrl && <LegalLink label={strings.termsOfService} url={termsUrl} />}
+        {!!privacyUrl && <LegalLink label={strings.privacyPolicy} url={privacyUrl} />}
+      </View>
     </View>
   );
 }
+
+function LegalLink({ label, url }: { label: string; url: string }) {
+  return (
+    <Pressable role="link" style={styles.link} onPress={() => openLink(url)}>
+      <Label size="small" color="muted" style={styles.text}>
+        {label}
+      </Label>
+    </Pressable>
+  );
+}
+
+const styles = StyleSheet.create({
+  links: { flexDirection: 'row', flexWrap: 'wrap', justifyContent: 'center' },
+  link: { minHeight: 48, paddingHorizontal: 12, justifyContent: 'center' },
+  text: { textDecorationLine: 'underline' },
+});

@@ -16,7 +16,7 @@ export function LinkedDevices({ devices = [], onLost }: LinkedDevicesProps) {
   const signedIn = devices.filter(({ isSignedIn }) => isSignedIn);
   return (
     <>
-      <View>
+      <View style={{ marginHorizontal: -20 }}>
         {signedIn.map(({ deviceId, name, lastUsedMs }) => (
           <Row
             key={deviceId}

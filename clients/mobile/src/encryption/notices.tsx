@@ -94,13 +94,20 @@ function Notice(props: { text: string; step?: keyof typeof STEPS; onDismiss?: ()
   const navigation = useRoutes();
   return (
     <View style={[styles.notice, { backgroundColor: useColors().highlight }]}>
-      <Label role="alert" size="small" color="warning" style={styles.text}>
-        {text}
-      </Label>
+      <View style={styles.line}>
+        <Label
+          role="alert"
+          size="small"
+          color="warning"
+          style={[styles.text, step && styles.aboveButton]}
+        >
+          {text}
+        </Label>
+        {onDismiss && <IconButton icon="close" label={strings.hints.dismiss} onPress={onDismiss} />}
+      </View>
       {step && (
         <Button label={STEPS[step]} onPress={() => navigation.navigate('encryption', { step })} />
       )}
-      {onDismiss && <IconButton icon="close" label={strings.hints.dismiss} onPress={onDismiss} />}
     </View>
   );
 }
@@ -134,12 +141,8 @@ function useLinkRequests() {
 }
 
 const styles = StyleSheet.create({
-  notice: {
-    flexDirection: 'row',
-    flexWrap: 'wrap',
-    alignItems: 'center',
-    justifyContent: 'flex-end',
-    paddingStart: 16,
-  },
-  text: { flexGrow: 1, flexShrink: 1, flexBasis: 150, paddingVertical: 10, paddingEnd: 8 },
+  notice: { alignItems: 'flex-end' },
+  line: { flexDirection: 'row', alignItems: 'flex-start', alignSelf: 'stretch' },
+  text: { flex: 1, paddingVertical: 12, paddingHorizontal: 16 },
+  aboveButton: { paddingBottom: 0 },
 });

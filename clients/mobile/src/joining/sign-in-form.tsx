@@ -33,6 +33,10 @@ function allowsSignUp({ server, link }: Destination): boolean {
   return server.policy.mode !== 'closed' || link.inviteCode !== undefined;
 }
 
+function needsCode({ server, link }: Destination): boolean {
+  return server.policy.mode === 'invite' && link.inviteCode === undefined;
+}
+
 export function getInitialMode(destination: Destination): Mode {
   const isNew = destination.link.isInvitation || destination.server.policy.isFirst;
   return isNew && allowsSignUp(destination) ? 'sign-up' : 'sign-in';
@@ -52,6 +56,11 @@ export function SignInForm(props: SignInFormProps) {
     guest: strings.joinAsGuest,
   };
   const allowsGuests = group && policy.hasGuests && !group.encrypted && !group.accountsOnly;
+  const guestButton = allowsGuests && mode !== 'guest' && (
+    <Button label={strings.joinAsGuest} onPress={() => show('guest')} />
+  );
+  // Most guests have no invitation code, so their choice comes before the form that needs one.
+  const isGuestFirst = isSignUp && needsCode(props);
   return (
     <Step
       title={group?.name || (isSignUp ? strings.welcomeAboard(name) : strings.signInTitle(name))}
@@ -75,22 +84,20 @@ export function SignInForm(props: SignInFormProps) {
           {policy.passwords && canSignUp && mode === 'sign-in' && (
             <Button label={strings.createAnAccount} onPress={() => show('sign-up')} />
           )}
-          {allowsGuests && mode !== 'guest' && (
-            <Button label={strings.joinAsGuest} onPress={() => show('guest')} />
-          )}
+          {!isGuestFirst && guestButton}
           {!canSignUp && mode === 'sign-in' && <Banner text={strings.signupClosed} />}
           <LegalLinks server={server} />
         </>
       }
     >
+      {isGuestFirst && guestButton}
       <Fields {...props} />
     </Step>
   );
 }
 
 function Fields(props: SignInFormProps) {
-  const { link, problem, mode, values, inviteCode, isImported, emailCheck, setValues, submit } =
-    props;
+  const { problem, mode, values, inviteCode, isImported, emailCheck, setValues, submit } = props;
   const { policy } = props.server;
   const isSignUp = policy.passwords && mode === 'sign-up';
   const field = (key: keyof Values, label: string, more: TextInputProps & { note?: string }) => (
@@ -113,8 +120,7 @@ function Fields(props: SignInFormProps) {
         <Banner text={strings.approvalNotice} />
       )}
       {isSignUp &&
-        policy.mode === 'invite' &&
-        link.inviteCode === undefined &&
+        needsCode(props) &&
         field('inviteCode', strings.invitationCode, { note: strings.inviteOnlyNotice })}
       {((isSignUp && !isImported) || mode === 'guest') &&
         field('displayName', strings.yourName, {

@@ -1,6 +1,6 @@
 /** Creates, shares and revokes a group's invitation links. */
 import type { Conversation, Invitation } from '@parley/sdk';
-import { listUsableInvites } from '@parley/sdk/internal';
+import { listUsableInvites, useFamilyGroup } from '@parley/sdk/internal';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { useCallback, useState } from 'react';
 import { Share, View } from 'react-native';
@@ -30,6 +30,7 @@ export function InviteLinks({
   const isAdmin = useMe().role === 'admin';
   const policy = useServerInfo()?.policy;
   const canCreateAccounts = policy?.mode === 'invite' && policy.hasGroupLinks && isAdmin;
+  const prefersSignup = useFamilyGroup()?.id === conversationId && canCreateAccounts;
   const inviteNewPeople = (): void => {
     onClose();
     navigation.navigate('invitePeople', { conversationId });
@@ -48,10 +49,13 @@ export function InviteLinks({
   };
   return (
     <Sheet title={strings.inviteByLink} onClose={onClose}>
+      {prefersSignup && (
+        <Button kind="primary" label={strings.invitePeople} onPress={inviteNewPeople} />
+      )}
       <Label color="muted">{strings.inviteLinkNote}</Label>
       {links.isCurrent ? (
         <Button
-          kind="primary"
+          kind={prefersSignup ? undefined : 'primary'}
           label={strings.makeLink}
           isBusy={isBusy}
           onPress={() => run(create)}
@@ -59,7 +63,9 @@ export function InviteLinks({
       ) : (
         <Spinner />
       )}
-      {canCreateAccounts && <Button label={strings.allowSignup} onPress={inviteNewPeople} />}
+      {canCreateAccounts && !prefersSignup && (
+        <Button label={strings.allowSignup} onPress={inviteNewPeople} />
+      )}
       {encrypted && <PlainHttpNote />}
       <ErrorText text={error} />
       {links.value?.map((invitation) => (

@@ -69,7 +69,7 @@ function GroupInvitation({ group }: { group: Conversation }) {
   const title = strings.addNewPeopleTo(useTitle(useInfo(group)));
   return (
     <>
-      <View style={{ marginHorizontal: -16 }}>
+      <View style={{ marginHorizontal: -20 }}>
         <SwitchRow title={title} value={joinsGroup} onChange={setJoinsGroup} />
       </View>
       {/* The key removes a link that was created with the other choice. */}
