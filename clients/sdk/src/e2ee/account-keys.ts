@@ -110,6 +110,7 @@ export class AccountKeys {
       groups,
       host: client.host,
       packagesMax,
+      receiveKeys: () => this.#receiveKeys().then(() => this.#vaultKeys),
     });
     this.#handover = new HandoverKeys({
       vault: this.#vault,
@@ -495,12 +496,9 @@ export class AccountKeys {
     if (!client.isOptional() && !found.has(capable))
       await this.#vault.put(capable, Uint8Array.of(1), 0).catch(ignorePermanent);
     this.#isRotationDue = found.has(ROTATE);
-    const packages = found.get(PACKAGES);
-    const vaultNumber = packages === undefined ? 0 : readKeyNumber(packages.sealed);
-    await this.#adopt(
-      found.get(keys),
-      (number) => number >= vaultNumber || this.renewal.lacksOnlyScheduledKey(found, number),
-    );
+    const vaultNumber = readVaultNumber(found);
+    const { code } = this.#getRecord();
+    await this.#adopt(found.get(keys), (number) => this.#canUnlock(found, number));
     const mayHaveNewId =
       usesRenewals &&
       this.#record?.secrets?.publicKey === own.accountKey &&
@@ -520,11 +518,14 @@ export class AccountKeys {
       if (isLeftOut) await this.#requestMissedKey(found).catch(ignorePermanent);
       for (const entry of [found.get(keys), ...former]) await this.#handover.recordExposure(entry);
     }
+    // Sign before updating the recovery key, because a device that finds an unlisted device in `knownBy` retires it.
+    if (!this.#isLocked && !this.renewal.isRestored) {
+      await this.#signDevice(found.get(device));
+      if (code !== undefined) await this.#confirmLink(code);
+    }
     // The recovery key of a restored vault must keep its old vault keys until the entries have been replaced.
     if (this.#isLocked || this.renewal.isRestored) await this.#recovery.observe(found);
     else {
-      // Sign first, because a device that finds an unlisted device in `knownBy` retires the recovery key.
-      await this.#signDevice(found.get(device));
       const isChanging = this.#record?.isChanging === true;
       if (isChanging) await this.#distribute();
       const updating = this.#recovery.update('check', isChanging ? undefined : found);
@@ -537,6 +538,23 @@ export class AccountKeys {
       ...this.#recovery.getState(found, this.#isLocked),
     });
     this.#isChecked = true;
+  }
+
+  #canUnlock(found: ReadonlyMap<string, VaultEntry>, keyNumber: number): boolean {
+    return (
+      keyNumber >= readVaultNumber(found) || this.renewal.lacksOnlyScheduledKey(found, keyNumber)
+    );
+  }
+
+  /**
+   * A rotation writes `packages` and then lists the devices. This device has signed its entry and now reads `packages`. If
+   * the rotation may have missed it, it waits for approval again, so that no device counts it as a key holder.
+   */
+  async #confirmLink(code: string): Promise<void> {
+    const found = await this.#retry(() => this.#vault.read(PACKAGES, ROTATE, RENEWAL));
+    if (this.#canUnlock(found, this.keyNumber)) return this.#save({ code: undefined });
+    this.#isLocked = true;
+    await this.#retry(() => this.show(code));
   }
 
   /** A device that was approved just before a renewal signs its entry and deletes its used `keys/…` entry. */
@@ -647,12 +665,16 @@ export class AccountKeys {
     await this.#save({ isChanging: false });
   }
 
-  async #sendKeysToRecipients(): Promise<void> {
-    if (this.renewal.isEnabled) return this.#sendKeysToAll();
-    await this.#sendKeysToAll('device');
-    // A device whose storage has failed needs this entry after a restart.
-    const ownKey = fromBase64(this.#getRecord().deviceKey.publicKey);
-    await this.#sendKeys(this.#getDevice(), ownKey, this.#getSecrets());
+  #sendKeysToRecipients(): Promise<void> {
+    return this.#sendKeysToAll(this.renewal.isEnabled ? 'handover' : 'device');
+  }
+
+  /** Accepts the keys in this device's `keys/…` entry, and returns the entry's version. */
+  async #receiveKeys(): Promise<number> {
+    const name = this.#entryName('keys');
+    const entry = (await this.#vault.read(name)).get(name);
+    await this.#adopt(entry);
+    return entry?.version ?? 0;
   }
 
   /**
@@ -672,10 +694,14 @@ export class AccountKeys {
           : new Map(entries.map((entry) => [parseDeviceId(entry), entry.sealed]));
       keys.delete(own.deviceId);
       for (const [deviceId, key] of keys) await this.#sendKeys({ ...own, deviceId }, key, secrets);
-      const name = this.#entryName('keys');
-      await this.#adopt((await this.#vault.read(name)).get(name));
+      const version = await this.#receiveKeys();
       if (this.#vaultKeys.length > secrets.vaultKeys.length)
         throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+      if (keyKind === 'handover') return;
+      // A device whose storage has failed needs this entry after a restart. The version protects a key that just arrived.
+      const ownKey = fromBase64(this.#getRecord().deviceKey.publicKey);
+      const sealed = await this.#encryptKeys(own, ownKey, secrets);
+      await this.#vault.put(this.#entryName('keys'), sealed, version);
     });
   }
 
@@ -851,6 +877,12 @@ export class AccountKeys {
       recoveryProblem === before.recoveryProblem;
     if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
+}
+
+/** Returns the number of the vault key that encrypts `packages`, or 0 if there is no such entry. */
+function readVaultNumber(found: ReadonlyMap<string, VaultEntry>): number {
+  const packages = found.get(PACKAGES);
+  return packages === undefined ? 0 : readKeyNumber(packages.sealed);
 }
 
 function ignoreConflict(error: unknown): void {

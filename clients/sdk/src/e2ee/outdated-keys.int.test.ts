@@ -119,6 +119,37 @@ describe('two devices that rotate the keys at once', () => {
         );
     }),
   );
+
+  const steps: Record<string, (request: AnyRequest) => boolean> = {
+    'its own keys': ({ name }) => name === 'keys/laptop',
+    'its key packages': ({ name }) => name === 'packages',
+  };
+  for (const [step, matches] of Object.entries(steps))
+    it(
+      `lose no message if one finishes just before the other stores ${step}`,
+      withHousehold(async ({ turns, laptop, phone, bo }) => {
+        // The phone resumes an interrupted rotation. Its key sorts first, so the phone encrypts with it.
+        await phone.port.stop();
+        const { secrets = assert.fail(), ...record } = readRecord(phone);
+        const key = { number: 2, key: `${'+'.repeat(42)}A=` };
+        const vaultKeys = [key, ...secrets.vaultKeys];
+        const value = { ...record, secrets: { ...secrets, vaultKeys }, isChanging: true };
+        phone.storage.set('e2ee/account', { key: ['e2ee', 'account'], value });
+        const writing = runBefore(laptop, matches, async () => {
+          phone.restart();
+          await phone.start();
+          await phone.until(() => !readRecord(phone).isChanging);
+          await bo.write(DM, 'Hello');
+        });
+        await Promise.all([writing, laptop.e2ee.changeKeys()]);
+        for (const device of [laptop, phone]) {
+          device.restart();
+          await device.start();
+        }
+        await turns.idle();
+        for (const device of [laptop, phone]) assert.deepEqual(await readTexts(device), ['Hello']);
+      }),
+    );
 });
 
 describe('a device that is being linked', () => {
@@ -141,6 +172,32 @@ describe('a device that is being linked', () => {
   );
 
   it(
+    'counts as no key holder and keeps its code if a rotation ends just before it signs its entry',
+    withHousehold(async ({ fixture, laptop, phone, bo }) => {
+      await bo.write(DM, 'before');
+      const tablet = await fixture.startDevice(ANA, 'tablet');
+      const { code, linked } = await tablet.e2ee.link();
+      const rotating = runBefore(
+        tablet,
+        ({ name }) => name === 'device/tablet',
+        () => laptop.e2ee.changeKeys(),
+      );
+      await phone.e2ee.approve(code);
+      await rotating;
+      await tablet.e2ee.keyHolders('current');
+      assert.equal(tablet.e2ee.state.get().phase, 'locked');
+      for (const device of [laptop, phone])
+        assert.equal((await device.e2ee.keyHolders('current')).includes('tablet'), false);
+      await bo.write(DM, 'after');
+      const writing = tablet.write(DM, 'held');
+      await phone.e2ee.approve(code);
+      await Promise.all([linked, writing]);
+      for (const device of [laptop, tablet, bo])
+        assert.deepEqual(await readTexts(device), ['before', 'after', 'held']);
+    }),
+  );
+
+  it(
     'accepts its displayed code again if a rotation outdated the first approval',
     withHousehold(async ({ fixture, turns, laptop, phone }) => {
       const tablet = await fixture.startDevice(ANA, 'tablet');
@@ -152,6 +209,7 @@ describe('a device that is being linked', () => {
       await laptop.write(DM, 'Hello');
       tablet.port.online();
       await turns.idle();
+      await tablet.read(DM);
       assert.equal(tablet.isReady, false);
       await phone.e2ee.approve(code);
       tablet.port.online();

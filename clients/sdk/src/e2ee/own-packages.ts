@@ -42,6 +42,8 @@ interface OwnPackagesOptions {
   readonly host: HostPort;
   /** The number of packages that the server keeps. */
   readonly packagesMax: number;
+  /** Accepts the vault keys that other devices have sent, and returns all of this device's vault keys. */
+  receiveKeys(): Promise<readonly VaultKey[]>;
 }
 
 export type StoredPackage = readonly [
@@ -149,6 +151,8 @@ export class OwnPackages {
         const [stored, { number, renews }] = [readKeyNumber(entry.sealed), keys[0] as VaultKey];
         if (stored > number || (stored === number && renews !== undefined))
           throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+        // A concurrent rotation to the same number sent its key to this device before it wrote the entry.
+        await this.take(entry, await this.#options.receiveKeys());
         await call('Keys.Put', { accountKey });
       }
       const kept = [...this.#packages.map(encodePackage), ...made]
