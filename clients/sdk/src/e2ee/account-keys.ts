@@ -45,6 +45,7 @@ import {
   OwnPackages,
   type PackageBatch,
   PACKAGES,
+  readVaultNumber,
 } from './own-packages.ts';
 import { readRecoveryId } from './recovery-entry.ts';
 import { RecoveryKeys } from './recovery-keys.ts';
@@ -649,7 +650,8 @@ export class AccountKeys {
     const mode = this.#record?.isRenewing ? 'renewal' : 'rotation';
     const found = await this.#retry(() => this.#recovery.update(mode));
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
-    await this.#sendKeysToRecipients();
+    const keyKind = this.renewal.isEnabled ? 'handover' : 'device';
+    await this.#sendKeysToAll(keyKind);
     const secrets = this.#getSecrets();
     if (this.#record?.isRenewing === true) {
       // A device may have created a recovery key before it received the new vault key.
@@ -660,13 +662,9 @@ export class AccountKeys {
     await this.#packages.generate(toAccount(userId, secrets), secrets.vaultKeys, 'all');
     // Until `packages` had the new key, a device could finish linking with the old one.
     const recipients = (await this.#listRecipients()).map(parseDeviceId);
-    if (recipients.some((id) => !listed.includes(id))) await this.#sendKeysToRecipients();
+    if (recipients.some((id) => !listed.includes(id))) await this.#sendKeysToAll(keyKind);
     await this.#finishRotation();
     await this.#save({ isChanging: false });
-  }
-
-  #sendKeysToRecipients(): Promise<void> {
-    return this.#sendKeysToAll(this.renewal.isEnabled ? 'handover' : 'device');
   }
 
   /** Accepts the keys in this device's `keys/…` entry, and returns the entry's version. */
@@ -877,12 +875,6 @@ export class AccountKeys {
       recoveryProblem === before.recoveryProblem;
     if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
-}
-
-/** Returns the number of the vault key that encrypts `packages`, or 0 if there is no such entry. */
-function readVaultNumber(found: ReadonlyMap<string, VaultEntry>): number {
-  const packages = found.get(PACKAGES);
-  return packages === undefined ? 0 : readKeyNumber(packages.sealed);
 }
 
 function ignoreConflict(error: unknown): void {

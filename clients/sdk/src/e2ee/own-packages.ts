@@ -170,6 +170,12 @@ export class OwnPackages {
   }
 }
 
+/** Returns the number of the vault key that encrypts `packages`, or 0 if there is no such entry. */
+export function readVaultNumber(found: ReadonlyMap<string, VaultEntry>): number {
+  const packages = found.get(PACKAGES);
+  return packages === undefined ? 0 : readKeyNumber(packages.sealed);
+}
+
 export function encodePackage({ ref, initKey, leafKey, keyNumber }: OwnPackage): StoredPackage {
   return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];
 }
