@@ -3,6 +3,7 @@
  * keeps the key packages and never retires the recovery key. `forward-secrecy.ts` decides when each step runs.
  */
 import { toBase64 } from '../media/bytes.ts';
+import { isPermanentError } from '../protocol/errors.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, type Secrets, toAccount } from './device-keys.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
@@ -124,8 +125,13 @@ export class VaultKeyRenewal {
     if (!this.isEnabled) return;
     const { host } = this.#options.client;
     for (let polls = 0; polls < POLLS_MAX; polls++) {
-      const { keyNumber } = await this.readClaim();
-      if (await this.#options.withKeys(async () => keyNumber <= this.#newestKeyNumber)) return;
+      try {
+        const { keyNumber } = await this.readClaim();
+        if (await this.#options.withKeys(async () => keyNumber <= this.#newestKeyNumber)) return;
+      } catch (error) {
+        // On a lossy connection, a wait that restarts after every failed request would rarely end.
+        if (isPermanentError(error)) throw error;
+      }
       await new Promise<void>((resolve) => void host.after(POLL_MS, resolve));
     }
   }
