@@ -1,6 +1,6 @@
 /**
  * Admits a call and applies its size limit before grpc-js reads a message. The library has only one size limit per
- * server, so this sets private fields of the call. grpc-port.int.test.ts fails if an update removes them.
+ * server, so this sets private fields of the call. grpc-port.full.test.ts fails if an update removes them.
  */
 import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js';

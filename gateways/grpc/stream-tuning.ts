@@ -1,7 +1,7 @@
 /**
  * Lifts two throughput limits of the grpc-js server, which has no options for them. It waits for each response to reach
  * the socket before it writes the next, and its HTTP/2 windows admit only 64 KiB per round trip. Both fixes need the
- * call's HTTP/2 stream, which is a private field. grpc-port.int.test.ts fails if a library update removes the field.
+ * call's HTTP/2 stream, which is a private field. grpc-port.full.test.ts fails if a library update removes the field.
  */
 import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import {

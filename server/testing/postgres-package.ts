@@ -10,6 +10,7 @@ export function copyWithoutSymlinks(place: string): string {
   const list = readFileSync(join(native, 'pg-symlinks.json'), 'utf8');
   const links = [...list.matchAll(/"target":"([^"]+)"/g)].map(([, target = '']) => target);
   assert.ok(links.length > 10);
-  for (const target of links) rmSync(join(place, target));
+  // The symlinks are missing until a server has started from this clone.
+  for (const target of links) rmSync(join(place, target), { force: true });
   return native;
 }

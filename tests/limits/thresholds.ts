@@ -66,7 +66,7 @@ export const THRESHOLDS: readonly Threshold[] = [
   // Gateways
   [FREE_BYTES, 'A body reserves memory', 'request'],
   [STREAM_WINDOW_BYTES, 'A gRPC request waits for flow control', 'request'],
-  [UNSENT_BYTES_MAX, 'gRPC responses are no longer coalesced', { file: 'gateways/grpc/grpc-port.int.test.ts', title: 'coalesces a bounded amount' }],
+  [UNSENT_BYTES_MAX, 'gRPC responses are no longer coalesced', { file: 'gateways/grpc/grpc-port.full.test.ts', title: 'coalesces a bounded amount' }],
   [SHORT_FRAME_BYTES, 'A WebSocket frame has a 16-bit length', { file: 'gateways/live/wire.test.ts', title: 'at each width of a length' }],
   [LONG_FRAME_BYTES, 'A WebSocket frame has a 64-bit length', { file: 'gateways/live/wire.test.ts', title: 'at each width of a length' }],
   [BATCH_BYTES_MAX, 'A batch of frames is written at once', 'page'],

@@ -1,4 +1,4 @@
-/** The thumbnail tests of media.sys.test.ts, which send photos with the current SDK and read them with 0.5.0 too. */
+/** The thumbnail tests of media.full.test.ts, which send photos with the current SDK and read them with 0.5.0 too. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
