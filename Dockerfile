@@ -1,4 +1,5 @@
 # Builds a Parley image from this directory, for compose.yaml. Debian 13 has the C library that uWebSockets.js needs.
+# The tested release of that library has no binary for Node 26.
 FROM node:24-trixie-slim AS package
 # uWebSockets.js is downloaded from GitHub. To build without GitHub, set this to no, or to a directory in this one that has a copy.
 ARG WITH_UWS=yes

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { it } from 'mocha';
 import { satisfies, subset } from 'semver';
-import { BUNDLED_NODE_VERSION } from './node-version.mjs';
+import { BUNDLED_NODE_VERSION, UWS_NODE_VERSION } from './node-version.mjs';
 
 interface Manifest {
   readonly engines?: { readonly node?: string };
@@ -19,7 +19,7 @@ function readSupportedRange(): string {
 }
 
 it('promises only Node versions that every dependency supports', () => {
-  const range = readSupportedRange();
+  const range = `${readSupportedRange()} || ${UWS_NODE_VERSION}`;
   const { packages } = JSON.parse(read('package-lock.json')) as {
     packages: Record<string, Manifest>;
   };
@@ -28,12 +28,11 @@ it('promises only Node versions that every dependency supports', () => {
     .filter(([, { os, engines }]) => os?.join() !== 'win32' && !subset(range, engines?.node ?? '*'))
     .map(([path, { engines }]) => `${path} ${engines?.node}`);
   assert.deepEqual(stricter, []);
-  assert.ok(satisfies(BUNDLED_NODE_VERSION, range));
+  assert.ok(satisfies(BUNDLED_NODE_VERSION, readSupportedRange()));
 });
 
 it('names the same Node versions in the manual and in error messages', () => {
-  const versions = readSupportedRange().match(/[\d.]+/g) ?? [];
-  const text = `${versions.slice(0, -1).join('+, ')}+ or ${versions.at(-1)}+`;
+  const text = `${readSupportedRange().replace('>=', '')} or later`;
   for (const path of [
     'CONTRIBUTING.md',
     'docs/install/options.md',
@@ -43,13 +42,18 @@ it('names the same Node versions in the manual and in error messages', () => {
     assert.ok(read(path).includes(text), `${path} must name Node ${text}`);
 });
 
-it('rejects a Node version for which the state store has no binary', () => {
-  const versions = ['20.19.0', '22.18.0', '22.19.0', '23.11.1', '24.0.0', '26.1.0'];
+it('builds the image with the Node version that uWebSockets.js needs', () => {
+  const majors = read('Dockerfile').match(/(?<=^FROM node:)\d+/gm);
+  assert.deepEqual(new Set(majors), new Set([UWS_NODE_VERSION.split('.')[0]]));
+});
+
+it('rejects a Node version before 24', () => {
+  const versions = ['20.19.0', '22.22.0', '23.11.1', '24.0.0', '26.1.0'];
   const program = `import { canRunParley } from './tools/node-version.mjs';
     process.stdout.write(JSON.stringify(${JSON.stringify(versions)}.filter(canRunParley)));`;
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
     cwd: new URL('..', import.meta.url),
     encoding: 'utf8',
   });
-  assert.deepEqual(JSON.parse(stdout), ['22.19.0', '24.0.0', '26.1.0']);
+  assert.deepEqual(JSON.parse(stdout), ['24.0.0', '26.1.0']);
 });

@@ -8,10 +8,10 @@ const fs = require('node:fs');
 const path = require('node:path');
 
 const PROGRAM = '../dist/package/bundles/main.js';
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 22 || (major === 22 && minor < 19) || major === 23)
+// Node 24 and 25 are accepted for uWebSockets.js (tools/node-version.mjs).
+if (Number.parseInt(process.versions.node, 10) < 24)
   exitWithError(
-    `parley needs Node 22.22+, 24.6+ or 26+; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
+    `parley needs Node 26 or later; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
   );
 else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   exitWithError(

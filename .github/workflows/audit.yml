@@ -25,6 +25,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm audit --package-lock-only --omit=dev --audit-level=moderate
         working-directory: ${{ matrix.folder }}

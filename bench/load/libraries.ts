@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fetchUws, findGlibcLoader } from '../../tests/harness/uws-library.ts';
+import { fetchUws, fetchUwsNode, findGlibcLoader } from '../../tests/harness/uws-library.ts';
 import { getLaunch, withLaunch } from '../../tests/harness/checkout.ts';
 import { getWebSocketLibrary, type MeasuredServer } from './fleet.ts';
 
@@ -39,7 +39,7 @@ function writeUwsNode(): string {
   const script = join(directory, 'node');
   // Under a loader, `process.execPath` names the loader, with which a cluster could not start its nodes.
   const setPath = `--import=data:text/javascript,${encodeURIComponent(`process.execPath=${JSON.stringify(script)}`)}`;
-  const command = [...loader, process.execPath, ...(loader.length > 0 ? [setPath] : [])];
+  const command = [...loader, fetchUwsNode(), ...(loader.length > 0 ? [setPath] : [])];
   const lines = [
     '#!/bin/sh',
     `export NODE_PATH=${quote(fetchUws())}`,

@@ -20,8 +20,8 @@ const LARGE_HEAP_FLAGS: Flags = {
 };
 
 /**
- * The versions of V8 that tests/system/process/background-marking.full.test.ts has checked. The V8 of Node 22 applies everything that
- * `--predictable` implies even at run time, and then crashes.
+ * The versions of V8 that tests/system/process/background-marking.full.test.ts has checked. Another version may apply
+ * everything that `--predictable` implies even at run time, and then crash.
  */
 export const CHECKED_VERSIONS: Readonly<Record<string, { node: number; flags: Flags }>> = {
   // A collection that favors memory has a long final pause.

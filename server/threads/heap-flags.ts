@@ -15,7 +15,7 @@ export const MAIN_HEAP_FLAG = '--max-semi-space-size=8';
 
 const CONSERVING_PERCENT = 20;
 const UNCHECKED_WARNING =
-  'a heap is large, and its garbage collection can delay messages with this Node version: use Node 24';
+  'a heap is large, and its garbage collection can delay messages with this Node version: use Node 26';
 /** The flags apply to the whole process, and only the main thread sets them. */
 const growth: {
   usual?: number;

@@ -24,6 +24,8 @@ export interface ServerUnderTestOptions {
   readonly program?: readonly string[];
   /** A wrapper command that execs Node, such as one that enters a namespace. */
   readonly within?: readonly string[];
+  /** The Node binary that runs the server. The default is the one that runs the test. */
+  readonly node?: string;
   /** The folder in which to create `root`. The default is the system's temporary folder. */
   readonly parent?: string;
   /** Runs the server in `root` instead of this process's working directory. */
@@ -51,7 +53,7 @@ export class ServerUnderTest {
     this.#options = options;
     this.root = mkdtempSync(join(parent, 'parley-sys-'));
     this.dataDir = join(this.root, 'data');
-    this.command = [...within, process.execPath, ...program];
+    this.command = [...within, options.node ?? process.execPath, ...program];
   }
 
   get pid(): number {

@@ -8,6 +8,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { UWS_NODE_VERSION } from '../../tools/node-version.mjs';
+import { installNode } from '../install/node-binary.ts';
 
 const VERSION = '20.57.0';
 const COPY = `@btc-vision/uwebsockets.js@${VERSION}`;
@@ -33,6 +35,11 @@ export function fetchUws(): string {
     rmSync(cwd, { recursive: true, force: true });
   }
   return FOLDER;
+}
+
+/** Downloads the Node version that can load the library on first use, and returns the path of its binary. */
+export function fetchUwsNode(): string {
+  return join(installNode(FOLDER, UWS_NODE_VERSION), 'node');
 }
 
 /**

@@ -15,8 +15,8 @@ import { installNode } from './node-binary.ts';
 import { getNetworkSettings, assertChatSurvivesKill } from './running-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The oldest supported version (for which setup downloads Node 24), and the other release lines. */
-const VERSIONS = ['20.19.0', '22.19.0', '26'];
+/** A version for which setup downloads a newer Node, and the supported version. */
+const VERSIONS = ['20.19.0', '26'];
 
 describe('npm start in a fresh clone', () => {
   let folder = '';

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BUNDLED_NODE_VERSION } from '../node-version.mjs';
+import { UWS_NODE_VERSION } from '../node-version.mjs';
 import { NPM } from '../npm.mjs';
 import { log, readManifest, ROOT, run, unpack } from './commands.ts';
 import { NOTICES } from './notices.ts';
@@ -47,11 +47,11 @@ export function buildDebianPackage(program: string, folder: string, uws: string)
   };
   cpSync(program, place('usr/lib/parley'), { recursive: true, verbatimSymlinks: true });
 
-  log(`Adding Node ${BUNDLED_NODE_VERSION} ...`);
+  log(`Adding Node ${UWS_NODE_VERSION} ...`);
   const node = `node-${PLATFORM}`;
   const pack = ['pack', '--loglevel=error', '--prefer-offline'];
-  run(NPM, [...pack, `${node}@${BUNDLED_NODE_VERSION}`], work);
-  unpack(join(work, `${node}-${BUNDLED_NODE_VERSION}.tgz`), join(work, 'node'));
+  run(NPM, [...pack, `${node}@${UWS_NODE_VERSION}`], work);
+  unpack(join(work, `${node}-${UWS_NODE_VERSION}.tgz`), join(work, 'node'));
   renameSync(join(work, 'node/bin/node'), place('usr/lib/parley/bin/node'));
   const abi = run(
     place('usr/lib/parley/bin/node'),
@@ -71,7 +71,7 @@ export function buildDebianPackage(program: string, folder: string, uws: string)
   const copyright = [
     readSource('copyright'),
     readFileSync(join(tree, 'usr/lib/parley', NOTICES), 'utf8'),
-    `${'='.repeat(80)}\nNode.js ${BUNDLED_NODE_VERSION}\n`,
+    `${'='.repeat(80)}\nNode.js ${UWS_NODE_VERSION}\n`,
     readFileSync(join(work, 'node/LICENSE'), 'utf8'),
   ];
   writeFileSync(place('usr/share/doc/parley/copyright'), copyright.join('\n'));

@@ -13,6 +13,7 @@ import {
   CHECKED_VERSIONS,
   type MarkingState,
 } from '../../../platform/system/background-marking.ts';
+import { UWS_NODE_VERSION } from '../../../tools/node-version.mjs';
 import { installNode } from '../../install/node-binary.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';
 import { findRepeatedSeeds } from './random-seeds.ts';
@@ -66,18 +67,13 @@ describe('background marking', function () {
   before(() => void (folder = mkdtempSync(join(tmpdir(), 'parley-marking-'))));
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('is checked on every Node version that package.json names', () => {
+  it('is checked on every Node version that Parley requires or ships', () => {
     const manifest = readFileSync(join(import.meta.dirname, '../../../package.json'), 'utf8');
     const { engines } = JSON.parse(manifest) as { engines: { node: string } };
     assert.deepEqual(
-      [22, ...Object.values(CHECKED_VERSIONS).map(({ node }) => node)],
-      engines.node.split('||').map((range) => Number(/\d+/.exec(range)?.[0])),
+      Object.values(CHECKED_VERSIONS).map(({ node }) => node),
+      [UWS_NODE_VERSION, engines.node].map((range) => Number(/\d+/.exec(range)?.[0])),
     );
-  });
-
-  it('is not applied with Node 22, which it would crash', async () => {
-    const node = join(installNode(folder, '22'), 'node');
-    await collect(node, 'unchecked', [40_000, 1, 0]);
   });
 
   for (const { node: major } of Object.values(CHECKED_VERSIONS))
