@@ -4,13 +4,14 @@ import type { ApplicationResponse, User } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
+import { translateSize } from './setting-units.ts';
 
 export function UserQuota({ user: { userId: user } }: { user: User }): ReactNode {
   const operator = useAdmin();
   const [typed, setTyped] = useState('');
   const { answer, error, refetch } = useQuery('GetQuota', { user });
   const set = async (size: string): Promise<void> => {
-    await operator.call('SetQuota', { user, size });
+    await operator.call('SetQuota', { user, size: translateSize(size, adminStrings.languageTag) });
     setTyped('');
     refetch();
   };
@@ -45,7 +46,8 @@ export function ApplicationQuota({
 }): ReactNode {
   const operator = useAdmin();
   const [typed, setTyped] = useState('');
-  const set = async (storage: string): Promise<void> => {
+  const set = async (size: string): Promise<void> => {
+    const storage = translateSize(size, adminStrings.languageTag);
     await operator.call('UpdateApplication', { name: of.application.name, storage });
     setTyped('');
     onChange();

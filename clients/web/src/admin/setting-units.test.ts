@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
-import { formatQuantity, parseQuantity } from './setting-units.ts';
+import { formatQuantity, parseQuantity, translateSize } from './setting-units.ts';
 
 describe('setting units', () => {
   it('format and parse durations and sizes', () => {
@@ -23,6 +23,23 @@ describe('setting units', () => {
       ['ar', 'يومان'],
     ] as const)
       assert.equal(parseQuantity(text, 'ms', language), 172_800_000, text);
+  });
+
+  it('accept a size in the unit that the console displays', () => {
+    for (const language of Object.keys(LANGUAGES))
+      for (const [unit, size] of Object.entries({
+        kilobyte: 1e3,
+        megabyte: 1e6,
+        gigabyte: 1e9,
+        terabyte: 1e12,
+      }))
+        for (const count of [1, 1.5, 2, 64]) {
+          const text = new Intl.NumberFormat(language, { style: 'unit', unit }).format(count);
+          assert.equal(parseQuantity(text, 'bytes', language), count * size, text);
+        }
+    assert.equal(translateSize('1,5 ГБ', 'ru'), '1.5 GB');
+    for (const text of ['default', '0', '5', 'Go', '2 GiB', '1,000 Go'])
+      assert.equal(translateSize(text, 'fr'), text);
   });
 
   it('reject ambiguous and invalid durations', () => {

@@ -7,6 +7,7 @@ type Unit = readonly [name: string, size: number, spellings: RegExp];
 
 /** Together, these numbers select every plural form of every language. */
 const PLURAL_SAMPLES = [1, 1.5, 2, 3, 5, 11, 100];
+const SIZE_SYMBOLS = { kilobyte: 'kB', megabyte: 'MB', gigabyte: 'GB', terabyte: 'TB' };
 const DAY_MS = 86_400_000;
 const UNITS: Readonly<Record<BaseUnit, readonly Unit[]>> = {
   ms: [
@@ -59,7 +60,7 @@ function createUnitFormat(unit: string, language: string): Intl.NumberFormat {
  * unit), "6 m" (minutes or months) and "1,000 days" (one or a thousand) are all rejected.
  */
 export function parseQuantity(text: string, base: BaseUnit, language: string): number | undefined {
-  const { amount, name } = splitQuantity(text);
+  const { amount, name } = splitQuantity(base === 'ms' ? text : translateSize(text, language));
   if (amount === 0 && name === '') return 0;
   for (const [unit, size, spellings] of UNITS[base]) {
     let count = spellings.test(name) ? amount : undefined;
@@ -77,6 +78,17 @@ export function parseQuantity(text: string, base: BaseUnit, language: string): n
     return Number.isSafeInteger(value) ? value : undefined;
   }
   return undefined;
+}
+
+/** Rewrites a size as the console displays it, such as "2 Go", with the server's unit. Returns other text unchanged. */
+export function translateSize(text: string, language: string): string {
+  const { amount, name } = splitQuantity(text);
+  if (amount === undefined) return text;
+  for (const [unit, symbol] of Object.entries(SIZE_SYMBOLS)) {
+    const shown = new Intl.NumberFormat(language, { style: 'unit', unit }).format(5);
+    if (splitQuantity(shown).name === name) return `${amount} ${symbol}`;
+  }
+  return text;
 }
 
 function splitQuantity(text: string): { amount: number | undefined; name: string } {
