@@ -1,11 +1,12 @@
 /** Lists the current members of a mentioned user group. */
 import { listUserGroups } from '@parley/sdk';
+import { isolate } from '@parley/sdk/portable/i18n/catalog';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../names/use-title.ts';
-import { strings } from '../i18n/strings.ts';
+import { getLanguage, strings } from '../i18n/strings.ts';
 import { useRequest } from '../ui/use-request.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 
@@ -23,7 +24,10 @@ export function UserGroupSheet({ userGroupId, written, close }: UserGroupSheetPr
   );
   const group = value?.[0];
   return (
-    <Sheet title={group === undefined ? written : `@${group.handle}`} close={close}>
+    <Sheet
+      title={isolate(group === undefined ? written : `@${group.handle}`, getLanguage())}
+      close={close}
+    >
       <div className="sheet-body" aria-busy={!isCurrent}>
         {isCurrent && !group && <ErrorMessage text={errorText ?? strings.userGroupDeleted} />}
         {group !== undefined && (

@@ -57,9 +57,10 @@ export function Signups({ onApproved }: { onApproved: () => void }): ReactNode {
                 {displayName ?? username}
               </span>
               <span className="under admin-wrap">
-                {[`@${username}`, email, sso === true && 'SSO', times.formatShort(createTimeMs)]
-                  .filter(Boolean)
-                  .join(' · ')}
+                <bdi>
+                  {[`@${username}`, email, sso === true && 'SSO'].filter(Boolean).join(' · ')}
+                </bdi>
+                {` · ${times.formatShort(createTimeMs)}`}
               </span>
             </span>
             <div className="admin-acts">
