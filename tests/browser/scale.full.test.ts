@@ -1,6 +1,6 @@
 // @requires chromium
 // @covers clients/react/src/timeline clients/web/src/list clients/react/src/list clients/sdk/src/views
-/** Checks that long lists, busy conversations and offline search work. `npm run bench:browser` measures their speed. */
+/** Checks that long lists, busy conversations and offline search work. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
