@@ -55,7 +55,7 @@ async function buildWheel(cwd: string): Promise<string> {
   await run('python3', ['-m', 'venv', 'venv'], { cwd });
   await runPip(cwd, 'wheel', '--no-deps', join(ROOT, 'clients/server-python'));
   const wheel = join(cwd, ...globSync('*.whl', { cwd }));
-  await runPip(cwd, 'install', wheel, 'flask==3.1.2');
+  await runPip(cwd, 'install', wheel, 'flask==3.1.3');
   await runPip(cwd, 'uninstall', '--yes', 'parley-server');
   return wheel;
 }

@@ -2,7 +2,7 @@ import copy
 import dataclasses
 import threading
 from collections.abc import Callable, Iterable
-from typing import TypedDict
+from typing import Self, TypedDict
 
 from ._errors import ParleyError
 from ._event_runner import Handling
@@ -36,7 +36,7 @@ class Parley(BaseClient):
         """`timeout` is the deadline for each call in seconds, including its retries. The maximum is 300."""
         self._caller = Caller(Transport(url, token), timeout)
 
-    def with_options(self, *, timeout: float | None = None, idempotency_key: str | None = None) -> "Parley":
+    def with_options(self, *, timeout: float | None = None, idempotency_key: str | None = None) -> Self:
         """Returns a client that shares this client's connections. Use an `idempotency_key` for only one call."""
         client = copy.copy(self)
         client._caller = dataclasses.replace(
@@ -49,7 +49,7 @@ class Parley(BaseClient):
     def close(self) -> None:
         self._caller.transport.close()
 
-    def __enter__(self) -> "Parley":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -8,7 +8,7 @@ from google.protobuf.message import Message
 
 from ._errors import ParleyError
 from ._event_runner import EventRunner, Handling, Task
-from ._retries import BACKOFF_MAX, Caller, Response, logger
+from ._retries import BACKOFF_MAX, Caller, logger
 from ._uncommitted_pages import UncommittedPages
 from .events.v1 import events_pb2 as pb
 
@@ -241,7 +241,7 @@ class EventConsumer:
         thread.start()
         return thread
 
-    def _call(self, name: str, request: Message, response_type: type[Response]) -> Response | None:
+    def _call[Response: Message](self, name: str, request: Message, response_type: type[Response]) -> Response | None:
         """Retries through an outage of any length. Returns None if the consumer stops first."""
         while True:
             try:

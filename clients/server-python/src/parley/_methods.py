@@ -1,22 +1,19 @@
 """Builds typed methods whose keyword arguments are the fields of a generated request."""
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
+from typing import Any, Concatenate
 
 from google.protobuf.message import Message
 
 from ._errors import ParleyError
-from ._retries import Caller, Response
-
-Fields = ParamSpec("Fields")
-Item = TypeVar("Item")
+from ._retries import Caller
 
 
 class BaseClient:
     _caller: Caller
 
 
-class Pager(Generic[Item, Response]):
+class Pager[Item, Response: Message]:
     """Iterates over the items of a list, and requests each page when it is needed."""
 
     def __init__(
@@ -42,7 +39,7 @@ class Pager(Generic[Item, Response]):
             yield from self._get_items(page)
 
 
-def define_method(
+def define_method[**Fields, Response: Message](
     request_type: Callable[Fields, Message], response_type: type[Response]
 ) -> Callable[Concatenate[BaseClient, Fields], Response]:
     name = request_type.__name__.removesuffix("Request")
@@ -58,7 +55,7 @@ def define_method(
     return call
 
 
-def define_iterator(
+def define_iterator[**Fields, Item, Response: Message](
     method: Callable[Concatenate[BaseClient, Fields], Response],
     get_items: Callable[[Response, dict[str, Any]], Iterable[Item]],
 ) -> Callable[Concatenate[BaseClient, Fields], Pager[Item, Response]]:

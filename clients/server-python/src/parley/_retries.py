@@ -8,14 +8,12 @@ import threading
 import time
 import uuid
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from google.protobuf.message import Message
 
 from ._errors import BatchError, BatchFailure, ParleyError
 from ._transport import Transport
-
-Response = TypeVar("Response", bound=Message)
 
 # The server remembers a message's key for ten minutes, so a much later retry could store a duplicate.
 _TIMEOUT_MAX = 300
@@ -48,12 +46,12 @@ class Caller:
                 "BAD_OPTION", "idempotency_key must be 1 to 255 printable ASCII characters, without outer spaces"
             )
 
-    def call_once(self, path: str, request: Message, response_type: type[Response]) -> Response:
+    def call_once[Response: Message](self, path: str, request: Message, response_type: type[Response]) -> Response:
         """Makes one short attempt, for a periodic call that the next one supersedes."""
         body, key = request.SerializeToString(), str(uuid.uuid4())
         return response_type.FromString(self.transport.send(path, body, key, _ONCE_TIMEOUT, _ONCE_TIMEOUT))
 
-    def call(self, path: str, request: Message, response_type: type[Response]) -> Response:
+    def call[Response: Message](self, path: str, request: Message, response_type: type[Response]) -> Response:
         body = request.SerializeToString()
         key = self.idempotency_key or str(uuid.uuid4())
         deadline = time.monotonic() + self.timeout

@@ -96,8 +96,8 @@ def _parse_server_error(content: bytes) -> ParleyError | None:
     try:
         body = json.loads(content)
         value = next(detail["value"] for detail in body["details"] if detail["type"] == "parley.v1.ErrorInfo")
-        info = ErrorInfo.FromString(base64.b64decode(value + "=="))
-    except (ValueError, LookupError, TypeError, StopIteration, DecodeError):
+        info = ErrorInfo.FromString(base64.b64decode(value, padded=False))
+    except ValueError, LookupError, TypeError, StopIteration, DecodeError:
         return None
     return ParleyError(
         info.reason,
@@ -114,7 +114,7 @@ def _describe_connect_error(content: bytes) -> str | None:
         body = json.loads(content)
         code, message = body["code"], body.get("message", "")
         return f"({code}: {message[:_QUOTED_CHARS_MAX]})" if _CONNECT_CODES.fullmatch(code) else None
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return None
 
 

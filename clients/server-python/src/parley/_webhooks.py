@@ -24,7 +24,7 @@ class Headers(Protocol):
 def verify_webhook(*, secret: str, body: bytes | str, headers: Headers) -> TopicEvent:
     """Returns the event of a webhook request, or raises `BAD_SIGNATURE`. Pass the body exactly as it arrived."""
     payload = _verify_signature(secret, body, headers)
-    sent = datetime.fromisoformat(payload["timestamp"].replace("Z", "+00:00"))
+    sent = datetime.fromisoformat(payload["timestamp"])
     return TopicEvent(
         event_id=payload["eventId"],
         topic=payload["topic"],
@@ -68,7 +68,7 @@ def _decode_secret(secret: str) -> bytes:
     match = re.fullmatch(r"whsec_([A-Za-z0-9+/]{16,})={0,2}", (secret or "").strip())
     if match is None or len(match[1]) % 4 == 1:
         raise ParleyError("BAD_OPTION", "secret must be the signing secret: whsec_ and base64")
-    return base64.b64decode(match[1] + "==")
+    return base64.b64decode(match[1], padded=False)
 
 
 def _encode(text: str) -> bytes:
