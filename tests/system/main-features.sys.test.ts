@@ -1,16 +1,25 @@
 // @no-rerun
 /** Exercises each main feature once, on one server. The features' detailed tests are full-tier files. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { createClient, memoryStore } from '@parley/sdk';
+import { endToEnd } from '@parley/sdk/e2ee';
+import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { createRandomBytes, MediaClient } from '../harness/users/media-client.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
+import { TopicReader } from '../harness/users/topic-reader.ts';
 import { BackupRunner } from './backup/backup-runner.ts';
+import { createUser } from './conformance/accounts.ts';
 import { GENEROUS, listFailures, runConformance } from './conformance/conformance-program.ts';
 import { searchIndexed } from './search/search-indexing.ts';
+import { Backend, createServiceToken } from './server-api/backend.ts';
 
 /** Each feature's number in conformance/cases.md. */
 const CASES = {
@@ -19,10 +28,11 @@ const CASES = {
   reactions: 37,
   sync: 39,
   receipts: 43,
-  encryption: 53,
+  encryptionEpochs: 53,
   threads: 72,
   channels: 73,
   scheduledMessages: 78,
+  polls: 79,
 };
 const TRANSPORTS = [
   'WebSocket, JSON',
@@ -41,9 +51,13 @@ describe('the main features of a server', () => {
   let ana: MediaClient;
   let bob: MediaClient;
   let mediaId = '';
+  let grpcPort = 0;
+  let serviceToken = '';
 
   before(async () => {
-    await Promise.all([server.start(), push.start()]);
+    grpcPort = await findFreePort();
+    await Promise.all([server.start({ PARLEY_GRPC_PORT: String(grpcPort) }), push.start()]);
+    serviceToken = await createServiceToken(server, 'broker,act_as,events:read,server');
     ana = await MediaClient.signUp(server, 'ana');
     bob = await MediaClient.signUp(server, 'bob');
     mediaId = await ana.upload(file);
@@ -88,6 +102,68 @@ describe('the main features of a server', () => {
     await cleo.sendText(`direct:${dora.userId}`, 'Land ahoy');
     const { payload } = await waitFor(() => push.taken[0], 'the push');
     assert.match(String(payload['body']), /Land ahoy/);
+  });
+
+  it('two SDK clients exchange an encrypted message', async () => {
+    const connect = async () => {
+      const { accessToken: token, userId } = await createUser(server.url);
+      const e2ee = endToEnd();
+      const client = createClient({
+        url: server.url,
+        credential: () => Promise.resolve({ token, userId }),
+        store: memoryStore(),
+        transports: [await nodeWebSocket()],
+        e2ee,
+      });
+      await client.start();
+      await waitFor(() => e2ee.state.get().phase === 'ready', 'the keys');
+      return { client, userId, rest: new MediaClient(server, token, userId) };
+    };
+    const [sender, recipient] = await Promise.all([connect(), connect()]);
+    try {
+      const received: (string | undefined)[] = [];
+      recipient.client.on('message', ({ row }) => received.push(row.content?.text?.body));
+      const members = [recipient.userId];
+      const group = sender.client.encrypted?.createGroup({ name: 'crew', members });
+      await group?.send({ text: { body: 'Buried gold' } }).accepted;
+      await waitFor(() => received.includes('Buried gold'), 'the decrypted message');
+      const stored = await recipient.rest.requestOk(`GET /v1/conversations/${group?.id}/messages`);
+      assert.match(JSON.stringify(stored), /ciphertext/);
+      assert.doesNotMatch(JSON.stringify(stored), /Buried gold/);
+    } finally {
+      await Promise.all([sender.client.stop(), recipient.client.stop()]);
+    }
+  });
+
+  it('a service publishes and subscribes through gRPC streams', async () => {
+    const example = join(import.meta.dirname, '../../docs/examples/service.mjs');
+    const args = [serviceToken, ana.userId, `direct:${bob.userId}`, `127.0.0.1:${grpcPort}`];
+    const child = spawn(process.execPath, [example, ...args]);
+    let output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (bytes: Buffer) => (output += bytes.toString()));
+    try {
+      await waitFor(
+        () => /published [^]*subscribed [^]*on its way/.test(output),
+        () => output,
+      );
+    } finally {
+      child.kill();
+    }
+  });
+
+  it('a consumer reads a message event', async () => {
+    const reader = new TopicReader(server.url, serviceToken, 'archive');
+    const readEvents = async (): Promise<string> =>
+      JSON.stringify(await reader.read('message-events', { from: 'earliest' }));
+    await waitFor(async () => (await readEvents()).includes('Low tide'), 'the event');
+  });
+
+  it("a backend signs in an application's user", async () => {
+    const backend = new Backend(server.url, serviceToken);
+    const { userId } = await backend.call<{ userId: string }>('PUT users/42', {});
+    const { accessToken } = await backend.call<{ accessToken: string }>('POST users/42/tokens', {});
+    await new MediaClient(server, accessToken, userId).requestOk('GET /v1/conversations');
   });
 
   it('the web client is served', async () => {
