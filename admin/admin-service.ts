@@ -176,7 +176,7 @@ async function listDisabledUsers({
 }: AdminServiceOptions): Promise<ReadonlySet<string>> {
   const found = new Set<string>();
   const accounts = await administration();
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = { after, limit: 0, search: '', disabledOnly: true };
     const { items, hasMore } = await accounts.listUsers(page);
     for (const { userId } of items) found.add(userId);

@@ -11,11 +11,7 @@ import { decodeTextFile } from '../core/decode-text.ts';
 
 /** The values of `Trouble.reason`. */
 export type ProblemReason =
-  | 'log-engine'
-  | 'database'
-  | 'search-engine'
-  | 'search-index'
-  | 'earlier-version';
+  'log-engine' | 'database' | 'search-engine' | 'search-index' | 'earlier-version';
 
 export interface Problem {
   readonly what: string;

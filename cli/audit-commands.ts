@@ -102,7 +102,7 @@ function exportCommand(): Command {
       format === 'csv' ? toCsvRow : (entry: Entry): string => `${formatJson(toJsonEntry(entry))}\n`;
     if (format === 'csv') await write(CSV_BOM + formatCsvLine(COLUMNS.map(([title]) => title)));
     const count = await callServer(command, async (admin) => {
-      for (let after = '', written = 0; ; ) {
+      for (let after = '', written = 0; ;) {
         const { entries, hasMore } = await admin.listAudit({ ...query, after });
         await write(entries.map(lineOf).join(''));
         written += entries.length;
@@ -122,7 +122,7 @@ function verifyCommand(): Command {
     async ({ holds, ...options }: JsonOption & { holds?: string }) => {
       const proof = await callServer(command, async (admin) => {
         const kept = holds === undefined ? { fault: '' } : await admin.verifyAudit({ holds });
-        for (let after = '', entries = 0; ; ) {
+        for (let after = '', entries = 0; ;) {
           const part = await admin.verifyAudit({ after });
           entries += part.entries;
           after = part.last;

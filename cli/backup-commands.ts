@@ -89,7 +89,7 @@ function runOperation(
       ? admin.startBackup(request)
       : admin.startBackupAt({ place: resolveLocation(given), ...request }));
     const bar = new ProgressBar();
-    for (let hasWaited = false; ; ) {
+    for (let hasWaited = false; ;) {
       const work = await admin.getBackupWork({ workId });
       if (work.waiting && !hasWaited)
         printMessage('Waiting for another backup or backup test to finish.');

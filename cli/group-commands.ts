@@ -46,7 +46,7 @@ function listCommand(): Command {
 
 async function fetchAllGroups(admin: AdminCalls, search: string): Promise<readonly Group[]> {
   const found = new Map<string, Group>();
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const { groups, next } = await admin.listGroups({ search, after });
     for (const group of groups) found.set(group.conversationId, group);
     if (next === '') break;

@@ -8,7 +8,7 @@ export async function mailInvites(
   options: { readonly language: string; readonly ttlMs: number },
 ): Promise<Awaited<ReturnType<AdminCalls['mailInvites']>>['invites']> {
   const results = [];
-  for (let emails = addresses; emails.length > 0; ) {
+  for (let emails = addresses; emails.length > 0;) {
     // A 0.4.0 server rejects `allowPartial` before it sends anything.
     const partial = await admin
       .mailInvites({ ...options, emails, allowPartial: true })

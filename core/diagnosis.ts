@@ -81,7 +81,7 @@ export function diagnoseTimeout(deadlineMs?: number): Diagnosis {
  */
 export function causeChain(thrown: unknown): readonly Error[] {
   const chain: Error[] = [];
-  for (let at = thrown; at instanceof Error && chain.length < CAUSES_MAX; ) {
+  for (let at = thrown; at instanceof Error && chain.length < CAUSES_MAX;) {
     chain.push(at);
     at = at instanceof AggregateError ? at.errors[0] : at.cause;
   }

@@ -271,7 +271,7 @@ export function isCompleteSlab({ words }: Slab, bytes: number): boolean {
 /** Calls `each` with the byte offset of every record. Offsets are multiples of 8. */
 export function forEachRecord(slab: Slab, each: (at: number, slab: Slab) => void): void {
   const end = slab.words[0] ?? SLAB_START;
-  for (let at = SLAB_START; at < end; ) {
+  for (let at = SLAB_START; at < end;) {
     const length = slab.words[at >>> 2] ?? 0;
     invariant(length >= RECORD_HEADER_BYTES && at + length <= end, 'slab.record-within', {
       at,

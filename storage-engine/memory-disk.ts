@@ -164,7 +164,7 @@ export class MemoryDisk implements Disk {
     const inode: Inode = { cached: EMPTY, durable: EMPTY, pending: [] };
     directory.cached.set(temporary, inode);
     directory.pending.push({ kind: 'set', name: temporary, inode });
-    for (let at = 0; at < bytes; ) {
+    for (let at = 0; at < bytes;) {
       const next = await piece(bytes - at);
       invariant(next >= 1 && next <= bytes - at, 'disk.piece-of-what-is-left', { next });
       // The process died in the meantime, so its call no longer has any effect.

@@ -139,7 +139,7 @@ export class NodeDisk implements Disk {
       const handle = await fs.promises.open(temporary, 'w', 0o600);
       try {
         const zeros = new Uint8Array(Math.min(bytes, PREPARE_SLICE_BYTES));
-        for (let at = 0; at < bytes; ) {
+        for (let at = 0; at < bytes;) {
           const next = await piece(bytes - at);
           invariant(next >= 1 && next <= bytes - at, 'disk.piece-of-what-is-left', { next });
           const end = at + next;

@@ -146,7 +146,7 @@ export function pack(parts: readonly (Uint8Array | undefined)[]): ArrayBuffer {
 export function unpack(packed: ArrayBuffer): (Buffer | undefined)[] {
   const view = new DataView(packed);
   const parts: (Buffer | undefined)[] = [];
-  for (let at = 0; at < packed.byteLength; ) {
+  for (let at = 0; at < packed.byteLength;) {
     const length = view.getUint32(at, true);
     at += 4;
     parts.push(length === ABSENT ? undefined : Buffer.from(packed, at, length));

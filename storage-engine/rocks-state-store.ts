@@ -221,7 +221,7 @@ export class RocksStateStore implements StateStore {
   }
 
   async #readRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    for (let from: Uint8Array | undefined = gte; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = gte; from !== undefined;) {
       const last: StateEntry | undefined = (
         await this.range({ gte: from, lt, limit: READ_AT_ONCE })
       ).at(-1);

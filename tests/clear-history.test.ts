@@ -16,7 +16,7 @@ function clearDuringSends(direct: DirectFixture, clearedThrough: number): void {
     me: { clearedThrough },
   };
   const routine = setMyState(request as never, createCaller(b));
-  for (let step = routine.next([]); step.done !== true; ) {
+  for (let step = routine.next([]); step.done !== true;) {
     const results = step.value.map((next) => {
       if (next.ask !== 'command') return { me: shard.getMyView(id, b) };
       const entry = shard.propose(next.bytes);

@@ -21,7 +21,7 @@ export function describeJsonError(text: string): string {
   const open: string[] = [];
   let wanted: ExpectedToken = 'value';
   let commaAt = -1;
-  for (let at = skip(SPACES, text, 0); at < text.length; ) {
+  for (let at = skip(SPACES, text, 0); at < text.length;) {
     const char = text[at] ?? '';
     const isAfterComma = commaAt >= 0;
     const end = findTokenEnd(text, at);
@@ -42,7 +42,7 @@ export function describeJsonError(text: string): string {
 /** Returns the end offset of the token that starts at `at`. If the token is invalid, returns -1 minus the offset of the error. */
 function findTokenEnd(text: string, at: number): number {
   if (text[at] !== '"') return Math.max(at + 1, skip(WORD, text, at));
-  for (let end = at + 1; ; ) {
+  for (let end = at + 1; ;) {
     const next = skip(STRING_PARTS, text, end);
     if (text[next] === '"') return next + 1;
     if (next === end) return -1 - end;

@@ -40,7 +40,7 @@ class ProtobufScanner {
     const handle = budget.openMessage(message);
     let method: Uint8Array | undefined;
     let request: readonly [FieldBudget, number, number] | undefined;
-    for (this.#at = start; this.#at < end; ) {
+    for (this.#at = start; this.#at < end;) {
       const tag = this.#readVarint();
       const length = this.#readLength(tag & 7);
       const from = this.#at;

@@ -33,7 +33,7 @@ export function* searchDirectory(
   shards: Shards,
 ): Routine<DirectoryMatches> {
   // Each retry skips more shards than the previous attempt, so the loop ends.
-  for (let skipped = new Set(listUnavailableShards(shards)); ; )
+  for (let skipped = new Set(listUnavailableShards(shards)); ;)
     try {
       const matches = yield* repeatAfterSplit(shards, () =>
         searchShards(search, caller, shards, skipped),

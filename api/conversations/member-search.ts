@@ -121,7 +121,7 @@ function* readProfiles<T extends NamedMember>(
   enough = Infinity,
 ): Routine<readonly (T & { user: User })[]> {
   const visible: (T & { user: User })[] = [];
-  for (let at = 0; at < members.length && visible.length < enough; ) {
+  for (let at = 0; at < members.length && visible.length < enough;) {
     if (at > 0) yield* waitForTurn(caller, PROFILE_BATCH_COST);
     const batch = members.slice(at, at + Math.min(at + enough, USER_IDS_MAX));
     const request = { query: '', ids: batch.map(({ name }) => name.userId), pageSize: 0 };

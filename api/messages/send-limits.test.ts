@@ -38,7 +38,7 @@ class SendFixture {
     });
     const routine = applySendLimits(send, this.caller, this.context);
     const lookups: string[] = [];
-    for (let step = routine.next([]); step.done !== true; ) {
+    for (let step = routine.next([]); step.done !== true;) {
       const ask = step.value[0]?.ask ?? '';
       lookups.push(ask);
       if (ask === 'query') step = routine.next([{ channel: true, memberCount: 300, open: [] }]);

@@ -16,7 +16,7 @@ const VIEW = { conversationId: ID, kind: 'group', channel: true, me: { role: 'me
 function manageWebhooks(levelError?: ParleyError): string[] {
   const calls: string[] = [];
   const routine = requireManager(ID, createCaller(), 'create-webhook');
-  for (let step = routine.next([]); step.done !== true; ) {
+  for (let step = routine.next([]); step.done !== true;) {
     const [request] = step.value;
     const isLevel = request?.ask === 'query' && request.method === 'Link.Level';
     if (request?.ask === 'channels') calls.push(request.call);
@@ -48,7 +48,7 @@ describe("a channel's invitation codes", () => {
   function findReader(isServerAdmin: boolean): Uint8Array | undefined {
     const address = { conversation: parseId('cnv', ID, 'id'), conversationId: ID } as Address;
     const routine = listInvites(address, caller, {} as GatewayContext);
-    for (let step = routine.next([]); step.done !== true; ) {
+    for (let step = routine.next([]); step.done !== true;) {
       const [request] = step.value;
       if (request?.ask === 'query' && request.method === 'Conversations.ListInvites')
         return request.caller.user;

@@ -22,7 +22,7 @@ export async function* streamTopic<P extends Page>(
   signal: AbortSignal,
 ): AsyncIterable<P> {
   let next = read({ after: '', waitMs: WAIT_MS });
-  for (let quietMs = 0; ; ) {
+  for (let quietMs = 0; ;) {
     const page = await next;
     if (signal.aborted) return;
     // Fetch the next page while this one is being sent.

@@ -213,7 +213,7 @@ function countReturned(
  */
 export function* filterStillLeft(caller: Caller, left: readonly Uint8Array[]): Routine<string[]> {
   const gone: string[] = [];
-  for (let at = 0; at < left.length; ) {
+  for (let at = 0; at < left.length;) {
     const entries = left.slice(at, at + VIEWS_MAX).map((conversation) => ({ conversation }));
     const views = yield* query(buildViewsQuery(caller, entries, { each: 0, of: 0 }));
     const answered = countReturned(views, entries);

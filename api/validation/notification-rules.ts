@@ -4,10 +4,7 @@ import type { MessageRules } from './field-rule.ts';
 import { NOTIFY_LEVELS } from './limits.ts';
 
 type NotificationRequest =
-  | 'UpdateNotificationSettingsRequest'
-  | 'KeywordList'
-  | 'QuietDayList'
-  | 'ListActivityRequest';
+  'UpdateNotificationSettingsRequest' | 'KeywordList' | 'QuietDayList' | 'ListActivityRequest';
 
 const NUMBER = { minimum: 0, maximum: 2 ** 48 - 1 };
 

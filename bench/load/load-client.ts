@@ -314,7 +314,7 @@ export class LoadClient {
     while (receipts.next())
       if (receipts.field === 1) conversation = receipts.text();
       else if (receipts.field === 2)
-        for (const peer = receipts.nested(); peer.next(); )
+        for (const peer = receipts.nested(); peer.next();)
           if (peer.field === 3) this.#events.onRead?.(conversation, peer.value);
   }
 

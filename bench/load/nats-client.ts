@@ -106,7 +106,7 @@ export class NatsClient {
 
   /** A message starts with `MSG subject id [reply] bytes` or `HMSG subject id [reply] headerBytes bytes`. */
   #parse(bytes: Buffer): number {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const start = bytes.indexOf(LINE_FEED, at) + 1;
       if (start === 0) return at;
       const lineEnd = start - LINE_END.length;

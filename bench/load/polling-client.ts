@@ -92,7 +92,7 @@ class PollingClient implements RawSocket {
     if (this.#connection.length === 0) await this.#open(this.#queue.shift() ?? Buffer.alloc(0));
     while (this.#queue.length > 0) {
       const parts = [this.#connection];
-      for (let bytes = 0; bytes < SUBMIT_BYTES_MAX; ) {
+      for (let bytes = 0; bytes < SUBMIT_BYTES_MAX;) {
         const frame = this.#queue.shift();
         if (frame === undefined) break;
         bytes += frame.length;
@@ -135,7 +135,7 @@ class PollingClient implements RawSocket {
   }
 
   async #poll(down: HttpConnection): Promise<void> {
-    for (let after = 0; !this.#isClosed; ) {
+    for (let after = 0; !this.#isClosed;) {
       const request = Buffer.concat([
         this.#connection,
         Buffer.from([0x10, ...encodeVarint(after), 0x18, ...encodeVarint(25_000)]),

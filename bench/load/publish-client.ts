@@ -57,6 +57,6 @@ export class PublishClient {
 function readReason(error: ProtoReader): string {
   while (error.next())
     if (error.field === 3)
-      for (const info = error.nested(); info.next(); ) if (info.field === 1) return info.text();
+      for (const info = error.nested(); info.next();) if (info.field === 1) return info.text();
   return '';
 }

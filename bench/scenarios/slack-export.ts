@@ -34,7 +34,7 @@ export async function writeExport(
   const photo = await createPhoto();
   const files: object[] = [];
   // By default, the messages take about 2% of the zip.
-  for (let bytes = 0; bytes < megabytes * 0.98e6; ) {
+  for (let bytes = 0; bytes < megabytes * 0.98e6;) {
     const size = (FILE_KB[files.length % FILE_KB.length] ?? 0) * 1000;
     const id = `F${files.length}`;
     const [name, mimetype] = size === 0 ? ['a.jpg', 'image/jpeg'] : ['a.pdf', 'application/pdf'];

@@ -293,7 +293,7 @@ function encode(content: Sparse<Content>): { readonly content: Buffer } {
 function readThreadRoot(content: ProtoReader): number {
   while (content.next())
     if (content.field === 1)
-      for (const message = content.nested(); message.next(); )
+      for (const message = content.nested(); message.next();)
         if (message.field === 14) return message.value;
   return 0;
 }

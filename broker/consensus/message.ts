@@ -151,8 +151,7 @@ export type Message =
 
 /** The fields specific to each kind of vote request. Common fields are omitted. */
 export type Ballot =
-  | Pick<VoteRequest, 'kind' | 'term' | 'isTransfer'>
-  | Pick<PreVoteRequest, 'kind' | 'term'>;
+  Pick<VoteRequest, 'kind' | 'term' | 'isTransfer'> | Pick<PreVoteRequest, 'kind' | 'term'>;
 
 export function isFromLeader({ kind }: Message): boolean {
   return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot';

@@ -32,7 +32,7 @@ export class RecencyList {
 
   /** Iterates from oldest to newest until `each` returns false. It is safe for `each` to remove the current entry. */
   forEachOldest(each: (number: number) => boolean): void {
-    for (let number = this.#newer[0] ?? 0; number !== 0; ) {
+    for (let number = this.#newer[0] ?? 0; number !== 0;) {
       const next = this.#newer[number] ?? 0;
       if (!each(number)) return;
       number = next;

@@ -363,7 +363,7 @@ export class Residents {
 
   /** Calls `each` for every sender record of a small conversation. */
   #forEachSender(resident: number, each: (ref: number) => void): void {
-    for (let ref = this.#senders[resident] ?? 0; ref !== 0; ) {
+    for (let ref = this.#senders[resident] ?? 0; ref !== 0;) {
       const next = this.#units.getNext(ref);
       each(ref);
       ref = next;

@@ -33,7 +33,7 @@ export function readRestrictions(header: HeaderCursor): Restriction[] {
 
 export function findRestriction(header: HeaderCursor, user: Uint8Array): Restriction | undefined {
   const first = getFirstOffset(header);
-  for (let low = 0, high = header.restrictionCount; low < high; ) {
+  for (let low = 0, high = header.restrictionCount; low < high;) {
     const middle = (low + high) >>> 1;
     const at = first + middle * RESTRICTION_BYTES;
     const order = compareBytes(header.bytes.subarray(at, at + 16), user);

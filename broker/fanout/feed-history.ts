@@ -101,7 +101,7 @@ export class FeedHistory {
   /** Iterates over the events of the entries after `index`. Do not record events during the iteration. */
   *readAfter(index: number): Iterable<FeedEvent> {
     let low = 0;
-    for (let high = this.#count; low < high; ) {
+    for (let high = this.#count; low < high;) {
       const middle = (low + high) >>> 1;
       if ((this.#numbers[2 * this.#getSlot(middle)] ?? 0) > index) high = middle;
       else low = middle + 1;

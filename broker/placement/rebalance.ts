@@ -231,7 +231,7 @@ class Plan {
     const weigh = (node = 0): number => weights.get(node) ?? 0;
     for (const [leader = 0] of this.placement) weights.set(leader, weigh(leader) + 1);
     // Each pass makes the changes that gain at least `gainMin`, so that the largest differences shrink first.
-    for (let gainMin = Infinity; ; ) {
+    for (let gainMin = Infinity; ;) {
       let gainMax = 0;
       for (const [shard, place] of this.placement.entries()) {
         const [leader = 0] = place;

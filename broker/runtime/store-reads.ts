@@ -227,7 +227,7 @@ export class StoreReads {
     const changes: Change[] = [...pending];
     let isWhole = false;
     // Skip changes that are superseded by a pending change or that target rows after `through`.
-    for (let cursor = above; !isWhole && changes.length - pending.length < limit; ) {
+    for (let cursor = above; !isWhole && changes.length - pending.length < limit;) {
       const stored = await this.#readStored((reads) =>
         reads.readChanges(extent.conversation, cursor, limit),
       );

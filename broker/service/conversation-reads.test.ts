@@ -142,7 +142,7 @@ describe('conversation views', () => {
       );
     await node.time.settle();
     const seen: string[] = [];
-    for (let at = 0; at < raws.length; ) {
+    for (let at = 0; at < raws.length;) {
       const request = { conversations: Buffer.concat(raws.slice(at)), messages: 0, messagesOf: 0 };
       const { conversations, answered } = await queryStore(node, ANA, VIEWS, request);
       assert.equal(conversations.length, answered);

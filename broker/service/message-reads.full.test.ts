@@ -84,7 +84,7 @@ describe('pages of large messages', () => {
     assert.deepEqual(getSequences(newest), range(COUNT - within + 1, COUNT));
     assert.deepEqual([newest.cut, newest.head, newest.first], [true, COUNT, 1]);
     let seen = getSequences(newest);
-    for (let isCut = true; isCut; ) {
+    for (let isCut = true; isCut;) {
       const [before] = seen;
       const page = await queryStore(node, BO, LIST, {
         conversationId,
@@ -97,7 +97,7 @@ describe('pages of large messages', () => {
     }
     assert.deepEqual(seen, range(1, COUNT));
     let upwards = [1];
-    for (let isCut = true; isCut; ) {
+    for (let isCut = true; isCut;) {
       const after = upwards.at(-1) ?? 0;
       const page = await queryStore(node, BO, LIST, { conversationId, after, limit: 200 });
       isCut = page.cut;
@@ -142,7 +142,7 @@ describe('pages of large messages', () => {
   it('end at their cursor when they contain rows', async () => {
     const node = await setUpMessages(LARGE);
     const seen: number[] = [];
-    for (let sequence = 0; sequence < COUNT; ) {
+    for (let sequence = 0; sequence < COUNT;) {
       const cursor = { epoch: EPOCH, sequence };
       const page = await queryStore(node, BO, ROWS, { conversationId, cursor, limit: PAGE_MAX });
       assert.ok(page.rows.length > 0 && page.rows.length * LARGE <= PAGE_BYTES_MAX);
@@ -207,7 +207,7 @@ describe('pages of large messages', () => {
       }
       release();
       const reported = new Set<number>();
-      for (let page = await first; ; ) {
+      for (let page = await first; ;) {
         for (const { sequence } of page.changed) reported.add(sequence);
         if (page.nextPageToken === '') break;
         const pageToken = page.nextPageToken;

@@ -102,7 +102,7 @@ describe('a reader that keeps a copy outside the broker', () => {
     await node.waitForFlush();
     const found: string[] = [];
     for (let shard = 0; shard < TEST_LIMITS.shards; shard++)
-      for (let after: Uint8Array = new Uint8Array(0); ; ) {
+      for (let after: Uint8Array = new Uint8Array(0); ;) {
         const { conversations } = await queryStore(node, NO_ID, STORED, { shard, after });
         if (conversations.length === 0) break;
         for (let at = 0; at < conversations.length; at += 16)

@@ -126,7 +126,7 @@ async function readScattered(
   sequences: readonly number[],
 ): Promise<CurrentRow[]> {
   const ranges: Promise<CurrentRow[]>[] = [];
-  for (let at = 0; at < sequences.length; ) {
+  for (let at = 0; at < sequences.length;) {
     const start = sequences[at] ?? 0;
     const near = sequences.slice(at).filter((each) => Math.abs(each - start) < RANGE_ROWS_MAX);
     const [from, through] = [Math.min(...near), Math.max(...near)];

@@ -74,7 +74,7 @@ export function checkOwnCertificate(
   const chain = parseCertificates(cert);
   const [own] = chain;
   if (own === undefined) return 'it contains no certificate';
-  for (let one: X509Certificate | undefined = own; one !== undefined; ) {
+  for (let one: X509Certificate | undefined = own; one !== undefined;) {
     const signed: X509Certificate = one;
     if (signed.validToDate.getTime() < nowMs) return 'the certificate has expired';
     if (signed.validFromDate.getTime() > nowMs) return 'the certificate is not valid yet';

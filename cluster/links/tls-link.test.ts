@@ -178,7 +178,7 @@ describe('a quiet TLS Link', () => {
     for (const periods of [2, 3, 4]) {
       const { run, state, accepted, silenceDialer } = await connectQuiet();
       await run(15 * periods);
-      for (let frames = 0; frames === 0; ) frames = await run(1);
+      for (let frames = 0; frames === 0;) frames = await run(1);
       silenceDialer();
       // Data keeps the dialing end from timing out first.
       await run(36, () => send(accepted));

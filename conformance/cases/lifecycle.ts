@@ -211,7 +211,7 @@ export const LIFECYCLE: readonly Case[] = [
       const cursor = { epoch, sequence: 1 };
       const sync = await bob.call(syncConversation, { conversationId, cursor, limit: 200 });
       const found = new Set(sync.messages.map(({ sequence }) => sequence));
-      for (let upTo = sync.hole?.before ?? 0; upTo > 2; ) {
+      for (let upTo = sync.hole?.before ?? 0; upTo > 2;) {
         const page = await bob.call(list, { conversationId, before: upTo, limit: 200 });
         for (const { sequence } of page.messages) found.add(sequence);
         upTo = page.messages[0]?.sequence ?? 0;

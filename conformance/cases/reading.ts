@@ -14,7 +14,7 @@ export async function readBodies(
   conversationId: string,
 ): Promise<(string | undefined)[]> {
   const all: (string | undefined)[] = [];
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const page = await reader.call(list, { conversationId, after, limit: PAGE });
     for (const { content, deleted } of page.messages)
       if (deleted || content?.message !== undefined) all.push(content?.message?.text?.body);

@@ -43,7 +43,7 @@ function open(url: string, { first, token, listener }: OpenOptions): Line {
     connectionId = ready.ready?.connectionId ?? '';
     listener.onFrame(ready);
     uplink.start();
-    for (let after = 0; !isOver; ) {
+    for (let after = 0; !isOver;) {
       const { frames = [], last } = await post('poll', { connectionId, after, waitMs: WAIT_MS });
       after = Number(last ?? after);
       for (const frame of (frames as unknown[]).map(parseJsonFrame)) {

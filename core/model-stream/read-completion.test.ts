@@ -123,7 +123,7 @@ describe('reasoning in a model’s content', () => {
       fc.assert(
         fc.asyncProperty(fc.infiniteStream(fc.integer({ min: 1, max: 12 })), async (sizes) => {
           let body = '';
-          for (let at = 0; at < content.length; )
+          for (let at = 0; at < content.length;)
             body += encodeChunk(content.slice(at, (at += Number(sizes.next().value))));
           assert.deepEqual(await read(body + DONE), [answer ?? content, 'stop']);
         }),

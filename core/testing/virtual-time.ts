@@ -38,7 +38,7 @@ export class VirtualTime implements Clock, Timers {
 
   /** Runs everything that is ready without advancing time, including promises. */
   async settle(): Promise<void> {
-    for (let idle = 0; idle < 3; ) {
+    for (let idle = 0; idle < 3;) {
       const wasIdle = this.#soon.length === 0;
       await this.runIterations(1);
       idle = wasIdle && this.#soon.length === 0 ? idle + 1 : 0;

@@ -12,8 +12,7 @@ import { computeRequestCost } from '../../api/admission/work-budget.ts';
 import { countDecodedElements } from '../../api/codecs/decode-request.ts';
 
 export type PublishResult =
-  | { readonly commit: CommitFields }
-  | Pick<Fields<PublishResponse>, 'error'>;
+  { readonly commit: CommitFields } | Pick<Fields<PublishResponse>, 'error'>;
 
 const codec = createMethodCodec(BrokerService.method.publish);
 const costs = new WeakMap<object, number>();

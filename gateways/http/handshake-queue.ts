@@ -56,7 +56,7 @@ export class HandshakeQueue {
   #startSome(): void {
     this.#skipped = 0;
     const nowMs = this.#options.clock.monotonicMs();
-    for (let started = 0; started < STARTS_PER_ITERATION && this.#waiting.length > 0; ) {
+    for (let started = 0; started < STARTS_PER_ITERATION && this.#waiting.length > 0;) {
       const isBacklog = nowMs - (this.#waiting[0]?.sinceMs ?? nowMs) >= BACKLOG_MS;
       const next = isBacklog ? this.#waiting.pop() : this.#waiting.shift();
       if (next?.start() === true) started++;

@@ -358,7 +358,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   #performEffects(): void {
     if (this.#isPerforming) return;
     this.#isPerforming = true;
-    for (let effects = this.protocol.takeEffects(); effects.length > 0; ) {
+    for (let effects = this.protocol.takeEffects(); effects.length > 0;) {
       for (const effect of effects) this.#tryEffect(effect);
       effects = this.protocol.takeEffects();
     }

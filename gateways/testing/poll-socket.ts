@@ -56,7 +56,7 @@ export class PollSocket extends RequestSocket {
   async #follow(): Promise<void> {
     const { connectionId } = this;
     try {
-      for (let after = 0; this.readyState === 1; ) {
+      for (let after = 0; this.readyState === 1;) {
         await this.waitUntilResumed();
         const request = { connectionId, after, waitMs: 25_000 };
         const isJson = this.format === 'json';

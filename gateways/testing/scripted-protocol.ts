@@ -263,7 +263,7 @@ export class ScriptedProtocol {
   }
 
   #collect(): void {
-    for (let effects = this.protocol.takeEffects(); effects.length > 0; ) {
+    for (let effects = this.protocol.takeEffects(); effects.length > 0;) {
       for (const effect of effects) {
         if (effect.is === 'frame') this.frames.push(effect.frame);
         else if (effect.is === 'run') this.#start(effect);

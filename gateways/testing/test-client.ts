@@ -190,7 +190,7 @@ function parseJsonFrame(frame: object): ReceivedFrame {
 
 function decodeProtoFrames(data: Buffer): ReceivedFrame[] {
   const frames: ReceivedFrame[] = [];
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     let length = 0;
     for (let shift = 0; ; shift += 7) {
       const byte = data[at++] ?? 0;

@@ -148,7 +148,7 @@ export class BrokerClient {
   async listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
     const members: Plain<Member>[] = [];
     const conversationId = encodeId('cnv', conversation);
-    for (let pageToken = ''; ; ) {
+    for (let pageToken = ''; ;) {
       const page = await this.query('Conversations.ListMembers', conversation, {
         conversationId,
         pageSize: 200,
@@ -228,7 +228,7 @@ export class BrokerClient {
 
   /** Yields the rows that were erased while the conversation was on hold, page by page. */
   async *listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
-    for (let above = 0; ; ) {
+    for (let above = 0; ;) {
       const { rows } = await this.query('Link.Held', conversation, { conversation, above });
       yield* rows;
       const last = rows.at(-1);
@@ -239,7 +239,7 @@ export class BrokerClient {
 
   /** Yields the rows that were trimmed, without their content. */
   async *listTrimmedRows(conversation: Uint8Array, after: number): AsyncGenerator<Plain<Row>> {
-    for (let above = after; ; ) {
+    for (let above = after; ;) {
       const { rows } = await this.query('Link.Trimmed', conversation, { conversation, above });
       yield* rows;
       const last = rows.at(-1);

@@ -5,13 +5,7 @@
 import type { Config } from './config-table.ts';
 
 export type ScaleStep =
-  | 'accounts'
-  | 'rotation'
-  | 'search'
-  | 'redis'
-  | 'standbys'
-  | 'nats'
-  | 'elections';
+  'accounts' | 'rotation' | 'search' | 'redis' | 'standbys' | 'nats' | 'elections';
 
 interface ScaleSettings {
   readonly brokersMin: number;

@@ -167,7 +167,7 @@ export class Job {
     const ticks = everyMs ? timers.every(everyMs, () => this.#endPause?.()) : undefined;
     running.add(this);
     failureCounts.set(name, failureCounts.get(name) ?? 0);
-    for (let wait = this.#options.firstWait ?? 0, failures = 0; !this.#isStopped; ) {
+    for (let wait = this.#options.firstWait ?? 0, failures = 0; !this.#isStopped;) {
       if (!this.#isWoken && (typeof wait !== 'number' || wait > 0)) await this.#pause(wait);
       if (this.isStopped) break;
       this.#isWoken = false;

@@ -36,7 +36,7 @@ async function* scanStored(
   shard: number,
 ): AsyncGenerator<readonly Uint8Array[], number> {
   let position = Infinity;
-  for (let after: Uint8Array | undefined = EMPTY; after !== undefined; ) {
+  for (let after: Uint8Array | undefined = EMPTY; after !== undefined;) {
     const { conversations, through } = await journal.stored(shard, after);
     position = Math.min(position, through);
     const page = splitRawIds(conversations);

@@ -69,7 +69,7 @@ export async function mapChunks<T, R>(
   const results: R[] = [];
   const timeShare = isLastStep ? 1 : STEP_SHARE;
   let size = pacer === undefined ? CHUNK_ITEMS_MAX : FIRST_CHUNK_ITEMS;
-  for (let at = 0, total = 0; at < items.length; ) {
+  for (let at = 0, total = 0; at < items.length;) {
     const { chunk, decodeCost } =
       isAlone?.() === true
         ? takeChunk(items.slice(at, at + aloneItemsMax), ALONE_CHUNK_COST)

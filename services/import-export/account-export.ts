@@ -55,7 +55,7 @@ async function listContacts(
   caller: Caller,
 ): Promise<readonly Contact[]> {
   const contacts: Contact[] = [];
-  for (let pageToken = ''; ; ) {
+  for (let pageToken = ''; ;) {
     const page = await identity.listContacts(caller, { since: '', pageSize: 200, pageToken });
     contacts.push(...page.contacts);
     pageToken = page.nextPageToken;

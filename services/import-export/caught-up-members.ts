@@ -52,7 +52,7 @@ async function findLastLiveRow(
 ): Promise<number> {
   const conversationId = encodeId('cnv', raw);
   let live = 0;
-  for (let sequence = first - 1; sequence < head; ) {
+  for (let sequence = first - 1; sequence < head;) {
     const request = {
       conversationId,
       cursor: { epoch, sequence },

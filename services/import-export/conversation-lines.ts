@@ -97,7 +97,7 @@ export async function* exportConversation(
     ...(kind === 'group' && (await describeGroup(broker, { raw, reader, channel }, named))),
   });
   const { pages } = broker;
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const request = { conversationId, after, limit: PAGE };
     const { messages } = await pages.messages(raw, request, reader);
     const threadRoots = messages.filter(hasReplies).map(({ sequence }) => sequence);
@@ -277,7 +277,7 @@ async function fetchReactions(
   const { raw, reader, sequence } = at;
   const found = new Map<string, string[]>();
   const conversationId = encodeId('cnv', raw);
-  for (let pageToken = ''; ; ) {
+  for (let pageToken = ''; ;) {
     const request = { conversationId, sequence, pageSize: PAGE, pageToken };
     const page = await pages.reactions(raw, request, reader);
     for (const { userId, emojis } of page.reactors)

@@ -20,7 +20,7 @@ export function salvageEntries(text: string): readonly ListEntry[] {
   const start = `\n${found[1]}{`;
   const parts: ListEntry[] = [];
   let line = 1 + countNewlines(text.slice(0, found[0].length));
-  for (let at = found[0].length - 1; at < text.length; ) {
+  for (let at = found[0].length - 1; at < text.length;) {
     const next = text.indexOf(start, at);
     const end = next < 0 ? text.length : next;
     const entry = text.slice(at, end);

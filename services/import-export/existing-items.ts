@@ -53,7 +53,7 @@ export class ExistingItems {
     if (cached !== undefined) return cached;
     const values = new Map<string, string>();
     const caller = resolveCaller(userId, []);
-    for (let since = 0, hasMore = true; hasMore; ) {
+    for (let since = 0, hasMore = true; hasMore;) {
       const page = await callWorkspace(this.#workspace, 'UserData.List', { since }, caller);
       for (const { kind, key, value } of page.records) values.set(`${kind} ${key}`, value);
       [since, hasMore] = [page.records.at(-1)?.revision ?? since, page.hasMore];

@@ -157,7 +157,7 @@ async function* splitParts(
   let buffer: Buffer | undefined;
   let bytes = 0;
   for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + partBytes - bytes);
       buffer ??= Buffer.allocUnsafeSlow(partBytes);
       buffer.set(piece, bytes);

@@ -73,7 +73,7 @@ async function* listUnexportedRows(
   const read = (cursor: Plain<Cursor> | undefined, limit: number) =>
     pages.rows(raw, { conversationId, cursor, limit }).catch(ignoreReason('CURSOR_TRUNCATED'));
   const yielded = new Set<number>();
-  for (let cursor: Plain<Cursor> | undefined; ; ) {
+  for (let cursor: Plain<Cursor> | undefined; ;) {
     const page = await read(cursor, PAGE);
     cursor = page?.cursor;
     if (page === undefined) continue;

@@ -288,7 +288,7 @@ export class ImportedGroups {
   ): Promise<ReadonlySet<string>> {
     const untouched = new Set(fields);
     const conversationId = encodeId('cnv', key);
-    for (let sequence = Math.max(0, first - 1); sequence < head && untouched.size > 0; ) {
+    for (let sequence = Math.max(0, first - 1); sequence < head && untouched.size > 0;) {
       const request = { conversationId, cursor: { epoch, sequence }, limit: PAGE };
       const { rows } = await this.#options.broker.pages.rows(key, request);
       for (const { body } of rows) {

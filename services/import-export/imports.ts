@@ -398,7 +398,7 @@ export class Imports implements ImportHandlers {
     const conversationId = encodeId('cnv', raw);
     for (let through = head; through >= first && found.length < 2 * ROWS_MAX; through -= PAGE) {
       // A page may contain fewer rows than requested if the rows are large.
-      for (let sequence = Math.max(first - 1, through - PAGE); sequence < through; ) {
+      for (let sequence = Math.max(first - 1, through - PAGE); sequence < through;) {
         const cursor = { epoch, sequence };
         const limit = through - sequence;
         const { rows } = await pages.rows(raw, { conversationId, cursor, limit });

@@ -28,7 +28,7 @@ export async function* exportItems(
     named.people.add(person);
     yield formatLine({ type: 'emoji', person, name, image: Buffer.from(image).toString('base64') });
   }
-  for (let rows = await database.query(LIST_USERS, [null]); rows.length > 0; ) {
+  for (let rows = await database.query(LIST_USERS, [null]); rows.length > 0;) {
     for (const row of rows) {
       const person = readUserId(row);
       named.people.add(person);
@@ -42,7 +42,7 @@ export async function* exportItems(
 
 async function* exportUserData(workspace: WorkspacePort, person: string): AsyncGenerator<string> {
   const caller = resolveCaller(person, []);
-  for (let since = 0; ; ) {
+  for (let since = 0; ;) {
     const { records, hasMore } = await callWorkspace(workspace, 'UserData.List', { since }, caller);
     for (const { kind, key, value, revision } of records) {
       since = revision;
@@ -62,7 +62,7 @@ async function* exportScheduled(
   named: ExportReferences,
 ): AsyncGenerator<string> {
   const caller = resolveCaller(person, []);
-  for (let afterItemId = ''; ; ) {
+  for (let afterItemId = ''; ;) {
     const { items, hasMore } = await callWorkspace(
       workspace,
       'Schedule.List',

@@ -163,7 +163,7 @@ export class Spool {
     const order = new Uint32Array(index.length / FIELDS).map((_, i) => i * FIELDS);
     order.sort((a, b) => (index[a + FIELD.timeUs] ?? 0) - (index[b + FIELD.timeUs] ?? 0) || a - b);
     const get = (rank: number, field: number): number => index[(order[rank] ?? 0) + field] ?? 0;
-    for (let rank = 0; rank < order.length; ) {
+    for (let rank = 0; rank < order.length;) {
       // Adjacent messages share one read, because creating a cipher costs more than parsing a message.
       const start = get(rank, FIELD.offset);
       const extents: Extent[] = [];

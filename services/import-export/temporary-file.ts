@@ -22,14 +22,14 @@ export class TemporaryFile {
   write(bytes: Uint8Array, position: number): void {
     if (position === 0) this.#key = createKey();
     const encrypted = this.#crypt(bytes, position);
-    for (let at = 0; at < encrypted.length; )
+    for (let at = 0; at < encrypted.length;)
       at += writeSync(this.#descriptor, encrypted, at, encrypted.length - at, position + at);
     freeBytes(encrypted);
   }
 
   read(position: number, length: number): Buffer {
     const encrypted = Buffer.allocUnsafe(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const read = readSync(this.#descriptor, encrypted, at, length - at, position + at);
       if (read === 0) throw new Error('the import’s temporary file was truncated');
       at += read;

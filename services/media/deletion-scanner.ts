@@ -84,7 +84,7 @@ export class DeletionScanner {
   /** Returns false if the journal no longer continues from the position. */
   async #follow(shard: number, [epoch, start]: Position, turn: Turn): Promise<boolean> {
     const { database, journal } = this.#options;
-    for (let after = start, hasMore = true; hasMore; ) {
+    for (let after = start, hasMore = true; hasMore;) {
       const page = await journal.readChanges(shard, after);
       if (page.trimmed || page.epoch !== epoch) return false;
       if (page.through === after) break;
@@ -118,7 +118,7 @@ export class DeletionScanner {
 
   async #scanConversation(id: string, after: number, turn: Turn): Promise<void> {
     const { database, broker } = this.#options;
-    for (let changesThrough = after, hasMore = true; hasMore && !turn.isStopped; ) {
+    for (let changesThrough = after, hasMore = true; hasMore && !turn.isStopped;) {
       const page = await broker.journal
         .readState(toRaw(id), { through: SEQUENCE_MAX - 1, changesThrough })
         // An unreadable conversation must not block its shard. Each file's own check retries and reports the error.

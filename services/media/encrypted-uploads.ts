@@ -106,7 +106,7 @@ export class EncryptedUploads {
   }
 
   async *#readRange(file: FileRef, { from, until }: ByteRange): AsyncGenerator<Uint8Array> {
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const start = at - (at % PART_BYTES);
       const end = Math.min(until, start + PART_BYTES);
       yield* this.#readPart(file, start / PART_BYTES + 1, { from: at - start, until: end - start });

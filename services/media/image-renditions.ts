@@ -12,8 +12,7 @@ export interface EncodedImage {
 
 /** If there is no rendition named ORIGINAL, the uploaded file is served as is. */
 export type ConversionResult =
-  | { readonly renditions: readonly EncodedImage[] }
-  | { readonly problem: string };
+  { readonly renditions: readonly EncodedImage[] } | { readonly problem: string };
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024;
 export const PIXELS_MAX = 100_000_000;

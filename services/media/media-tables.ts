@@ -576,7 +576,7 @@ export class MediaTables {
       'conversation' in scope
         ? [SQL.heldInConversation, encodeUuid(scope.conversation)]
         : [SQL.heldUploads, scope.userId === '' ? null : toUuid('usr', scope.userId)];
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const rows: readonly Row[] = await this.#database.query(statement, [id, after]);
       for (const row of rows) {
         yield toMediaRow(row, this.#names.decode(row));

@@ -77,7 +77,7 @@ export class NameEncryption {
   async backfill(signal: AbortSignal): Promise<boolean> {
     if (!(await this.#enableIfPossible())) return false;
     const [state] = await this.#database.query(STATE, []);
-    for (let found = BATCH; found === BATCH; ) {
+    for (let found = BATCH; found === BATCH;) {
       if (signal.aborted) return false;
       const rows = await this.#database.query(PLAINTEXT, []);
       for (const row of rows) {

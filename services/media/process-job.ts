@@ -29,8 +29,7 @@ export interface ProcessJob {
 
 /** Each result is printed as one line of JSON as soon as it is known. */
 export type ProcessOutput =
-  | { readonly rendition: StoredRendition }
-  | Omit<ProcessResult, 'renditions'>;
+  { readonly rendition: StoredRendition } | Omit<ProcessResult, 'renditions'>;
 
 const CHECK_MS = 50;
 

@@ -40,7 +40,7 @@ async function uploadParts(
     parts.push(part);
   };
   for await (const chunk of content)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const taken = chunk.subarray(at, at + PART_BYTES - filled);
       chunks.push(taken);
       filled += taken.length;

@@ -97,7 +97,7 @@ export class NoticeFetcher {
     const shard = this.#conversations.getShard(conversation);
     const getPage = (sequence: number): number => Math.floor(sequence / NOTICE_MESSAGES);
     const messages = new Map<number, FetchedMessage>();
-    for (let left = [...new Set(sequences)]; left.length > 0; ) {
+    for (let left = [...new Set(sequences)]; left.length > 0;) {
       const pages = groupBy(left, getPage);
       const questions = [...pages.values()].map((page) => ({
         conversation,
@@ -161,7 +161,7 @@ export class NoticeFetcher {
     user?: Uint8Array,
   ): Promise<readonly FetchedNotice[]> {
     const found: FetchedNotice[] = [];
-    for (let at = 0; at < questions.length; ) {
+    for (let at = 0; at < questions.length;) {
       const some = questions.slice(at, at + QUESTIONS_AT_ONCE);
       const { notices, answered, index, epoch } = await this.#withTimeout(
         this.#conversations.queryNotices(shard, some, user),

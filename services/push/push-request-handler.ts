@@ -66,7 +66,7 @@ export class PushRequestHandler {
         'DEVICE_UNKNOWN',
         'you have no device with this id that is registered for push notifications',
       );
-    for (const untilMs = clock.monotonicMs() + TEST_MS_MAX; clock.monotonicMs() < untilMs; ) {
+    for (const untilMs = clock.monotonicMs() + TEST_MS_MAX; clock.monotonicMs() < untilMs;) {
       await sleep(POLL_MS);
       const outcome = await tables.outcome(found);
       if (outcome !== undefined) return { taken: outcome.state === 'taken', answer: outcome.what };

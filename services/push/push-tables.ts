@@ -423,7 +423,7 @@ export class PushTables {
       ['deliveries', KEYS, 'message_at'],
       ['rounds', 'round_id', 'created_at'],
     ])
-      for (let pruned = PRUNED_AT_ONCE; pruned === PRUNED_AT_ONCE; ) {
+      for (let pruned = PRUNED_AT_ONCE; pruned === PRUNED_AT_ONCE;) {
         const rows = await this.#write(
           `prune_${table}`,
           `delete from ${SCHEMA}.${table} where (${key}) in (

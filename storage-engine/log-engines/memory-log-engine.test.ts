@@ -28,7 +28,7 @@ for (const isWeak of [false, true])
       return {
         connect: () => Promise.resolve(logs.connect()),
         waitUntil: async (holds, what) => {
-          for (const endMs = time.monotonicMs() + WAIT_MS_MAX; !holds(); ) {
+          for (const endMs = time.monotonicMs() + WAIT_MS_MAX; !holds();) {
             assert.ok(time.monotonicMs() < endMs, what);
             await new Promise<void>((done) => time.after(10, done));
           }

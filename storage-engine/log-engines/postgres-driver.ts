@@ -128,7 +128,7 @@ export class PostgresDriver implements LogDriver {
       text: this.#statements.removeTrimmed,
       values: [shard, head?.['trimmed'] ?? 0],
     };
-    for (let removed = 1; removed > 0; )
+    for (let removed = 1; removed > 0;)
       removed = (await this.#primary.query('upkeep', removal)).rowCount ?? 0;
   }
 

@@ -91,7 +91,7 @@ export class DiskLog implements CommittedLog {
   async next(committed: ReadonlyMap<number, number>): Promise<readonly CommittedRun[] | undefined> {
     const runs = new Map<number, { previous: LogPosition; records: WalRecord[] }>();
     let isEnd = false;
-    for (let bytes = 0; bytes < READ_BYTES; ) {
+    for (let bytes = 0; bytes < READ_BYTES;) {
       const frame = await this.#nextFrame();
       if (frame === undefined) {
         isEnd = true;
@@ -158,7 +158,7 @@ export class DiskLog implements CommittedLog {
 
   async #readFrame(readBytes: number): Promise<DecryptedFrame | undefined> {
     let frame = this.#decryptFrame();
-    for (let bytes = readBytes; frame === undefined; ) {
+    for (let bytes = readBytes; frame === undefined;) {
       this.#bytes = await this.#deps.disk.load(segmentPath(this.#segment), this.#offset, bytes);
       this.#base = this.#offset;
       frame = this.#decryptFrame();

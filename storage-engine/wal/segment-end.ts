@@ -19,7 +19,7 @@ export async function findSegmentEnd(disk: Disk, id: number): Promise<number> {
     if (head !== undefined) return head.previousEndOffset;
   }
   let end = SEGMENT_HEADER_BYTES;
-  for (let wanted = READ_BYTES; ; ) {
+  for (let wanted = READ_BYTES; ;) {
     const bytes = await disk.load(segmentPath(id), end, wanted);
     let at = 0;
     while (isFrameAt(bytes, at, id)) at += readFrameSize(bytes, at);

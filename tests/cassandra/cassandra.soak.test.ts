@@ -47,7 +47,7 @@ describe('history in Cassandra', () => {
 
   async function assertAllReadable(): Promise<void> {
     const found: string[] = [];
-    for (let query = ''; ; ) {
+    for (let query = ''; ;) {
       const page = await readPage(`limit=100${query}`);
       assert.equal(page['status'], 200, JSON.stringify(page));
       const messages = page['messages'] as Json[];

@@ -71,7 +71,7 @@ function createReader(stream: AsyncIterable<Buffer>): Read {
   let left: Buffer = Buffer.alloc(0);
   return async (bytes) => {
     const parts = [left];
-    for (let have = left.length; have < bytes; ) {
+    for (let have = left.length; have < bytes;) {
       const next: IteratorResult<Buffer, undefined> = await pieces.next();
       if (next.done === true) throw new RangeError('the archive ends too early');
       parts.push(next.value);

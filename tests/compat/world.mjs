@@ -23,7 +23,7 @@ async function call(method, path, token, body) {
 
 async function pages(path, token, key) {
   const all = [];
-  for (let next = ''; ; ) {
+  for (let next = ''; ;) {
     const page = await call(
       'GET',
       `${path}${path.includes('?') ? '&' : '?'}pageSize=50${next}`,
@@ -38,7 +38,7 @@ async function pages(path, token, key) {
 /** All messages, oldest first, walking back from the newest. */
 async function history(conversationId, token) {
   const all = new Map();
-  for (let before = 0; ; ) {
+  for (let before = 0; ;) {
     const page = await call(
       'GET',
       `/v1/conversations/${conversationId}/messages?limit=100${before ? `&before=${before}` : ''}`,

@@ -50,7 +50,7 @@ export async function explore(phone: HermesPhone): Promise<number> {
   };
   collect(await goHome(phone), []);
   let count = 0;
-  for (let key; (key = safe.shift() ?? destructive.shift()); )
+  for (let key; (key = safe.shift() ?? destructive.shift());)
     for (const path of paths.get(key) ?? []) {
       if (!(await follow(phone, path))) continue;
       count++;

@@ -208,7 +208,7 @@ export class World {
       messages?: { sequence: number; content?: { message?: { text?: { body: string } } } }[];
     };
     const texts: string[] = [];
-    for (let after: number | undefined = 0; after !== undefined; ) {
+    for (let after: number | undefined = 0; after !== undefined;) {
       const { messages = [] }: Page = await this.call(
         reader,
         `GET /v1/conversations/${conversationId}/messages?limit=200&after=${after}`,

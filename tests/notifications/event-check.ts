@@ -30,7 +30,7 @@ export async function checkEvents({ world, model, id }: Scenario): Promise<void>
     timers: world.node.time,
   });
   const found: string[] = [];
-  for (let next = { shard: 0, epoch: 0, position: 0 }, hasMore = true; hasMore; ) {
+  for (let next = { shard: 0, epoch: 0, position: 0 }, hasMore = true; hasMore;) {
     const page = await source.read('notification-events', next);
     for (const { key, data } of page.events)
       if (data['conversationId'] === encodeId('cnv', id)) found.push(`${key} ${data['sequence']}`);

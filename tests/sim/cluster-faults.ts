@@ -22,9 +22,7 @@ export const CLUSTER_FAULTS = [
 /** Operator commands that need a cluster map. */
 export const MAP_FAULTS = ['node-add', 'node-remove'] as const;
 export type ClusterFaultKind =
-  | (typeof CLUSTER_FAULTS)[number]
-  | (typeof MAP_FAULTS)[number]
-  | 'split';
+  (typeof CLUSTER_FAULTS)[number] | (typeof MAP_FAULTS)[number] | 'split';
 
 interface ClusterFaultsOptions extends MembershipFaultsOptions {
   readonly gateways: readonly VirtualGateway[];

@@ -34,7 +34,7 @@ class Fixture {
     world.start();
     await this.waitFor(() => world.cluster.isUp);
     await this.connect('');
-    for (let count = 0; count < SHARDS_MAX; ) {
+    for (let count = 0; count < SHARDS_MAX;) {
       const requestId = world.random.uuid();
       const group = groupConversationRaw(owner.account.user, requestId);
       if (groups[getSlot(group) % SHARDS_MAX] !== undefined) continue;
@@ -64,7 +64,7 @@ class Fixture {
 
   /** Lists all pages, and returns the sync token. */
   async list(): Promise<string> {
-    for (let pageToken = '', count = 0; ; ) {
+    for (let pageToken = '', count = 0; ;) {
       const request = { pageSize: 200, pageToken };
       this.owner.request({ call: { method: 'Sync.ListConversations', request } });
       await this.waitFor(() => this.owner.isSettled);

@@ -63,7 +63,7 @@ export function findSourceLine(table: URL, line: number, column: number): string
     };
     const count = read(0, HEADER_BYTES).readUInt32LE();
     let found: Buffer | undefined;
-    for (let low = 0, high = count; low < high; ) {
+    for (let low = 0, high = count; low < high;) {
       const middle = (low + high) >>> 1;
       const record = read(HEADER_BYTES + middle * RECORD_BYTES, RECORD_BYTES);
       if ((record.readUInt32LE(0) - line || record.readUInt32LE(4) - column) > 0) high = middle;

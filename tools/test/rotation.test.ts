@@ -17,7 +17,7 @@ describe('the nightly rotation', () => {
   it('runs every file once in a round, even if the durations change between parts', () => {
     const files = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => parseTestFile(`${i}.full.test.ts`, ''));
     const parts: string[][] = [];
-    for (let next = FIRST_PART; next.round === 0; ) {
+    for (let next = FIRST_PART; next.round === 0;) {
       const durations = Object.fromEntries(
         files.map(({ path }, i) => [path, 5000 + ((i + 3 * parts.length) % 8)]),
       );

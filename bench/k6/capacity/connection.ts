@@ -135,7 +135,7 @@ export class DeviceConnection {
 
   /** Waits for a connection, and repeats a request that is rejected with a retry delay, until the timeout. */
   async request(frame: object): Promise<ServerFrame> {
-    for (const sinceMs = Date.now(); ; ) {
+    for (const sinceMs = Date.now(); ;) {
       const reply = await new Promise<ServerFrame>((resolve) => {
         this.#requests.set(++this.#lastId, { frame, sinceMs, resolve });
         this.#flush();

@@ -137,7 +137,7 @@ export abstract class Session {
 
   /** Repeats a request that is refused with a retry delay, as long as the connection lasts. */
   protected async request(frame: object): Promise<SessionFrame> {
-    for (const generation = this.#generation; ; ) {
+    for (const generation = this.#generation; ;) {
       if (this.#socket === undefined || generation !== this.#generation)
         throw new TypeError('CLOSED');
       const id = ++this.#lastId;

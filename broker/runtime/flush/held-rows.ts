@@ -120,7 +120,7 @@ export class HeldRowPurger {
     for await (const { gte, lt } of scanSlots(state, place, (slot) =>
       slotRange(PREFIX.erased, slot),
     ))
-      for (let from = gte; ; ) {
+      for (let from = gte; ;) {
         const [first] = await state.range({ gte: from, lt, limit: 1 });
         if (first === undefined) break;
         const { conversation } = readErasedKey(first.key);

@@ -120,7 +120,7 @@ export async function listStored(
   for await (const { gte, lt } of scanSlots(state, partition, getRange, firstSlot)) {
     let from = behind !== undefined && compareBytes(behind, gte) > 0 ? behind : gte;
     behind = undefined;
-    for (let isMore = true; isMore && found.length < CONVERSATIONS_AT_ONCE; ) {
+    for (let isMore = true; isMore && found.length < CONVERSATIONS_AT_ONCE;) {
       const units = await state.range({ gte: from, lt, limit: UNITS_AT_ONCE });
       for (const { key } of units) {
         const id = key.slice(ID_AT, ID_AT + ID_BYTES);

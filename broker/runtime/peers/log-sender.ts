@@ -115,7 +115,7 @@ export class LogSender {
   ): Promise<void> {
     let left = runs;
     let matched = -1;
-    for (let sentMs = -Infinity; !this.#shouldStop; ) {
+    for (let sentMs = -Infinity; !this.#shouldStop;) {
       left = left.filter((run) => this.#needsRun(units.get(run.shard), run));
       if (left.length === 0) return;
       const sum = left.reduce(

@@ -46,7 +46,7 @@ export async function* scanSlots(
   first: number = shard,
 ): AsyncGenerator<KeyRange> {
   const { lt } = rangeOf(SLOT_COUNT - 1);
-  for (let slot = first; slot < SLOT_COUNT; ) {
+  for (let slot = first; slot < SLOT_COUNT;) {
     const { gte } = rangeOf(slot);
     const [entry] = await state.range({ gte, lt, limit: 1 });
     if (entry === undefined) return;
@@ -83,7 +83,7 @@ export async function* scanFirstBlocks(
       bucketSlotRange(PREFIX.block, bucket, slot),
     );
     for await (const { gte, lt } of slots)
-      for (let from = gte; ; ) {
+      for (let from = gte; ;) {
         const [block] = await state.range({ gte: from, lt, limit: 1 });
         if (block === undefined) break;
         yield block;
@@ -111,7 +111,7 @@ export async function* scanEntries(
 /** Yields every bucket that contains data for at least one shard. */
 async function* scanBuckets(state: ReadableState, prefix: number): AsyncGenerator<number> {
   const { gte, lt } = prefixRange(Uint8Array.of(prefix));
-  for (let from = gte; ; ) {
+  for (let from = gte; ;) {
     const [first] = await state.range({ gte: from, lt, limit: 1 });
     if (first === undefined) return;
     const bucket = ((first.key[1] ?? 0) << 8) | (first.key[2] ?? 0);

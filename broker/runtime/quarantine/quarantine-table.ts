@@ -47,7 +47,7 @@ export async function readStoredQuarantines(
 ): Promise<StateEntry[]> {
   const range = getQuarantineRange(shard);
   const all: StateEntry[] = [];
-  for (let { gte } = range; ; ) {
+  for (let { gte } = range; ;) {
     const entries = await state.range({ gte, lt: range.lt, limit: LOAD_BATCH });
     all.push(...entries);
     const last = entries[LOAD_BATCH - 1];

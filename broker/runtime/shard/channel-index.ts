@@ -94,7 +94,7 @@ export class ChannelIndex {
 
   async #load(state: Pick<StateStore, 'range'>): Promise<void> {
     const range = getChannelRange(this.#shard);
-    for (let { gte } = range; ; ) {
+    for (let { gte } = range; ;) {
       const entries = await state.range({ gte, lt: range.lt, limit: LOAD_BATCH });
       for (const { key, value } of entries) {
         const id = encodeId('cnv', readDueKey(key).conversation);

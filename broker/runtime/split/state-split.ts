@@ -78,7 +78,7 @@ export class StateSplit {
 
   /** Creates the child at the split entry. The parent must be flushed through the previous entry, and paused. */
   async commit(entry: Pick<SnapshotDescriptor, 'index' | 'term'>): Promise<SplitMeta> {
-    for (let isCopied = false; !isCopied; ) isCopied = await this.copyJournal();
+    for (let isCopied = false; !isCopied;) isCopied = await this.copyJournal();
     const { child } = this;
     const parts = [SHARD_PART.applied, SHARD_PART.couriers, SHARD_PART.epochStart];
     const [stored, couriers, epochStart] = await this.#state.getMany(
@@ -105,7 +105,7 @@ export class StateSplit {
 
   async #moveExpiryKeys(batch: StateBatch): Promise<void> {
     const range = dueRange(this.#parent);
-    for (let { gte } = range; ; ) {
+    for (let { gte } = range; ;) {
       const entries = await this.#state.range({ gte, lt: range.lt, limit: EXPIRY_KEYS_AT_ONCE });
       for (const { key, value } of entries) {
         const message = readDueKey(key);

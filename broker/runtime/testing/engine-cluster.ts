@@ -97,7 +97,7 @@ export class EngineCluster {
    */
   async sendMessages(count: number, more?: Parameters<typeof buildMessage>[1]): Promise<void> {
     const { cluster } = this;
-    for (const last = this.lastAcked + count; this.lastAcked < last; ) {
+    for (const last = this.lastAcked + count; this.lastAcked < last;) {
       await cluster.until(() => this.leader !== 0, PATIENCE_MS);
       const node = cluster.node(this.leader);
       const { store } = node;

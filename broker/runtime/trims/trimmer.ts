@@ -131,7 +131,7 @@ export class Trimmer {
     const fresh = [...pending.values()].filter(({ isDue, message }) => isDue && isWanted(message));
     for (let at = 0; at < fresh.length; at += AT_ONCE)
       yield fresh.slice(at, at + AT_ONCE).map(({ message }) => message);
-    for (let from = gte; this.#canContinue(unit); ) {
+    for (let from = gte; this.#canContinue(unit);) {
       const entries = await this.#deps.state.range({ gte: from, lt, limit: AT_ONCE });
       yield entries.filter(({ key }) => !pending.has(hex(key))).map(({ key }) => readDueKey(key));
       const last = entries.at(-1);

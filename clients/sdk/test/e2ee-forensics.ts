@@ -93,7 +93,7 @@ export async function decryptRecording(
 async function openVault(device: DeviceCopy, found: Findings, { suite }: Groups): Promise<void> {
   const { server, user } = device.parts;
   const closed = new Set(server.recorded.entries.filter((entry) => entry.user === user));
-  for (let size = -1; size < found.size; ) {
+  for (let size = -1; size < found.size;) {
     size = found.size;
     for (const entry of closed) {
       const sealed = fromBase64(entry.sealed);

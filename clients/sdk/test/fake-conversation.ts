@@ -34,8 +34,7 @@ interface SendWindow {
 }
 
 export type AppendResult =
-  | { readonly row: LogRow; readonly isReplay: boolean }
-  | { readonly error: WireError };
+  { readonly row: LogRow; readonly isReplay: boolean } | { readonly error: WireError };
 
 export class FakeConversation {
   readonly id: ConversationId;

@@ -131,7 +131,7 @@ export class EventConsumer {
 
   async #readPages(): Promise<void> {
     const { signal } = this.#stopped;
-    for (let after = ''; !signal.aborted; ) {
+    for (let after = ''; !signal.aborted;) {
       const isFull = this.#pages.eventCount >= this.#maxUncommitted;
       this.#isPaused = isFull || !this.#runner.hasRoom;
       if (this.#isPaused) {

@@ -18,7 +18,7 @@ export function createPager<Item, Response extends Page>(
   const pager = {
     incomplete: false,
     async *pages(): AsyncIterable<Response> {
-      for (let next = {}; ; ) {
+      for (let next = {}; ;) {
         const page = await fetchPage(next);
         pager.incomplete ||= page.incomplete === true;
         yield page;

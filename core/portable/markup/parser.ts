@@ -272,7 +272,7 @@ class InlineParser {
   write(): void {
     const line = this.#line;
     let from = 0;
-    for (let at = 0; at < line.length; ) {
+    for (let at = 0; at < line.length;) {
       const token = this.#codeAt(at) ?? this.#syntax.tokenAt(line, at) ?? this.#verbatimAt(at);
       const run = token === undefined ? matchAt(DELIMITERS, line, at)?.[0] : undefined;
       if (token === undefined && run === undefined) {

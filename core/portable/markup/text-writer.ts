@@ -115,7 +115,7 @@ export function splitText(
 ): readonly FormattedText[] {
   const { body } = text;
   const parts: FormattedText[] = [];
-  for (let from = 0; from < body.length || parts.length === 0; ) {
+  for (let from = 0; from < body.length || parts.length === 0;) {
     const limit = from + computeFittingLength(sliceEntities(text, from, from + max), max);
     const to =
       limit >= body.length ? body.length : from + findBreak(body.slice(from), limit - from);

@@ -193,7 +193,7 @@ async function findExifPatches(
   };
   const patches: Patch[] = [];
   const seen = new Set([0]);
-  for (let at = await integer(4, 4); !seen.has(at) && budget.steps > 0; ) {
+  for (let at = await integer(4, 4); !seen.has(at) && budget.steps > 0;) {
     seen.add(at);
     const count = await integer(at, 2);
     if (count === 0 || count > 1_000) break;

@@ -192,7 +192,7 @@ export function mapOriginalOffsets(text: string, spelling: number): readonly num
 function findClusters(text: string): readonly Cluster[] {
   const clusters: Cluster[] = [];
   let next = getKindAt(text, 0);
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const start = at;
     const kind = next;
     at = skipCodePoint(text, at);

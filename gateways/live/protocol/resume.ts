@@ -178,7 +178,7 @@ function* pushViews(
   caller: Caller,
   changed: readonly ChangedConversation[],
 ): Routine<void> {
-  for (let at = 0; at < changed.length; ) {
+  for (let at = 0; at < changed.length;) {
     if (at > 0) yield* waitForSpace();
     const page = changed.slice(at, at + CONVERSATIONS_PER_FRAME);
     const views = yield* fetchViews(caller, page, { each: 0, of: 0 });

@@ -77,7 +77,7 @@ describe('a session whose requests arrive at another gateway', () => {
     );
   /** Drains all frames produced by the store's initial responses. */
   async function settled(claim: SessionClaim): Promise<number> {
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const { frames, last } = await poll(claim, { after, waitMs: 100 });
       if (frames.length === 0) return after;
       after = last;

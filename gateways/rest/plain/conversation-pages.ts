@@ -30,7 +30,7 @@ export async function pageByLastMessage(
   const [, time, id = '', start = request.pageToken] = PAGE_TOKEN.exec(request.pageToken) ?? [];
   const after = { timeMs: Number(time ?? Infinity), id };
   const entries: Entry[] = [];
-  for (let source = { number: 0, token: start }; ; ) {
+  for (let source = { number: 0, token: start }; ;) {
     const page = await list({
       pageSize: Math.max(size + 1, PAGE_DEFAULT),
       pageToken: source.token,

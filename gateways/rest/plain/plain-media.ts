@@ -243,7 +243,7 @@ async function* splitIntoParts(
   let chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of body)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const taken = chunk.subarray(at, at + partBytes - size);
       chunks.push(taken);
       size += taken.length;

@@ -348,7 +348,7 @@ export class PlainMessages {
     if (asNumber(conversation['head']) === 0) return [];
     let messages: readonly Json[] = [];
     // Callers take a short result for the end, so read the rest of a page that the size limit cut.
-    for (let isCut = true; isCut && messages.length < range.limit; ) {
+    for (let isCut = true; isCut && messages.length < range.limit;) {
       const limit = range.limit - messages.length;
       const isUpwards = range.after !== undefined;
       const edge = asNumber(messages.at(isUpwards ? -1 : 0)?.['sequence']);

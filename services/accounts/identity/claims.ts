@@ -47,12 +47,7 @@ interface MailRequest extends MailWording {
 
 /** See `MailedClaim` in claims.proto. */
 type Outcome =
-  | 'sent'
-  | 'already_sent'
-  | 'no_address'
-  | 'not_invitable'
-  | 'rejected'
-  | 'unavailable';
+  'sent' | 'already_sent' | 'no_address' | 'not_invitable' | 'rejected' | 'unavailable';
 
 const USERS_MAX = 500;
 const MAILS_MAX = 20;

@@ -55,7 +55,7 @@ export async function listOtherIds(
 /** Maps the ID in each `device/…` entry to the public key that the entry starts with. */
 async function listDeviceKeys(vaults: PgVaults, userId: UserId): Promise<Map<string, string>> {
   const keys = new Map<string, string>();
-  for (let after = '', hasMore = true; hasMore; ) {
+  for (let after = '', hasMore = true; hasMore;) {
     const page = await vaults.listEntries({ userId, names: [], prefix: 'device/', after, ...PAGE });
     for (const { name, sealed } of page.entries)
       keys.set(name.slice('device/'.length), hex(sealed.subarray(0, KEY_BYTES)));

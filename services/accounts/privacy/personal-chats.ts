@@ -166,7 +166,7 @@ export class LoggedChats implements UserConversations {
   ): Promise<number> {
     const conversationId = encodeId('cnv', key);
     let count = 0;
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const { messages } = await this.#deps.broker.pages.messages(key, {
         conversationId,
         after,

@@ -127,7 +127,7 @@ export class StatusRecorder {
   /** Finds users who are recorded as online but went offline without the change being recorded. */
   async #reconcile(nowMs: number): Promise<void> {
     const { tables, board, clock } = this.#deps;
-    for (let after = NIL_UUID; ; ) {
+    for (let after = NIL_UUID; ;) {
       const users = await tables.listRecordedOnline(after, USERS_AT_ONCE);
       const here = users.length === 0 ? new Set<string>() : await board.filterOnline(users);
       for (const user of users)

@@ -191,7 +191,7 @@ describe('topics', () => {
     }
     assert.ok(found.has('7/3'));
     const before = found.size;
-    for (let page = await topics.read(TOPIC, 'all', 0, { after: position }); ; ) {
+    for (let page = await topics.read(TOPIC, 'all', 0, { after: position }); ;) {
       for (const content of getContents(page)) found.add(content);
       if (page.events.length === 0) break;
       page = await topics.read(TOPIC, 'all', 0, { after: page.position });

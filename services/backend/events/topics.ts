@@ -152,7 +152,7 @@ export class Topics {
     const isMoved =
       !!options.readAhead && !!options.after && splitPosition(options.after).seeks < seeks;
     const reading = { topic, at: new Map(begun), events: [], eventShards: [] };
-    for (let due = [...begun.keys()]; ; ) {
+    for (let due = [...begun.keys()]; ;) {
       due = await this.#readShards(reading, due).catch((error: unknown) => {
         // The broker rejects a query for conversations that a split has just separated.
         if (source.shards === shards) throw error;

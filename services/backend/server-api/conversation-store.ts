@@ -77,7 +77,7 @@ export class ConversationStore extends BrokerClient {
     await this.change(key, { ...deletion, ifVersion }, application);
     // Unlike a second deletion, these steps cannot affect a conversation that has reused the key in the meantime.
     const step = { kind: COMMAND_KIND.trim, deletes: false, from: 0, through: 0, dueMs: 0 };
-    for (let isErased = false; !isErased; )
+    for (let isErased = false; !isErased;)
       isErased = (await this.propose(encodeCommand({ ...step, timeMs: 0, key, caller: NO_ID })))
         .replayed;
   }

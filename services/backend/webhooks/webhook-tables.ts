@@ -356,7 +356,7 @@ export class WebhookTables implements WebhookLedger {
     const wanted = 'eventId' in which ? 'event_id = $4' : "event_at >= $4 and topic <> ''";
     const value = 'eventId' in which ? which.eventId : new Date(which.sinceMs);
     let replayed = 0;
-    for (let last: number | undefined = 0; last !== undefined; ) {
+    for (let last: number | undefined = 0; last !== undefined;) {
       const rows: readonly Row[] = await this.#write(
         'eventId' in which ? 'replay_one' : 'replay',
         `update ${SCHEMA}.deliveries d set state = 'waiting', tries = 0, due_at = $2 from (
@@ -388,7 +388,7 @@ export class WebhookTables implements WebhookLedger {
   async #deleteAll(name: string, condition: string, value: Value): Promise<void> {
     const text = `delete from ${SCHEMA}.deliveries where (webhook_id, number) in (
       select webhook_id, number from ${SCHEMA}.deliveries where ${condition} limit ${ROWS_AT_ONCE}) returning 1`;
-    for (let deleted = ROWS_AT_ONCE; deleted === ROWS_AT_ONCE; )
+    for (let deleted = ROWS_AT_ONCE; deleted === ROWS_AT_ONCE;)
       deleted = (await this.#write(name, text, [value])).length;
   }
 

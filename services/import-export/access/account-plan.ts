@@ -187,7 +187,7 @@ export class AccountPlan {
   async #findOmitted(): Promise<void> {
     const { admin, history, source } = this.#options;
     if (source === 'slack' || history.existingGroups.size === 0) return;
-    for (let accountsAfter: string | undefined = ''; accountsAfter !== undefined; ) {
+    for (let accountsAfter: string | undefined = ''; accountsAfter !== undefined;) {
       const page: Plain<pb.MatchImportedPeopleResponse> = await admin.matchImportedPeople({
         source,
         accountsAfter,

@@ -67,7 +67,7 @@ async function orderUpdates(
     if (options.history.isOlder) noteKept(options, update, OLDER, options.history.olderDifference);
     else waiting.push({ ...update, holder: await findNameHolder(options, update) });
   }
-  for (let count = Infinity; waiting.length < count; ) {
+  for (let count = Infinity; waiting.length < count;) {
     count = waiting.length;
     waiting = waiting.filter((update) => {
       const { group, fields, holder } = update;

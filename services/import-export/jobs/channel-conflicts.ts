@@ -52,7 +52,7 @@ async function hasMessages(
   { epoch, first, head }: Readonly<Record<'epoch' | 'first' | 'head', number>>,
 ): Promise<boolean> {
   const conversationId = encodeId('cnv', raw);
-  for (let sequence = Math.max(0, first - 1); sequence < head; ) {
+  for (let sequence = Math.max(0, first - 1); sequence < head;) {
     const cursor = { epoch, sequence };
     const { rows } = await pages.rows(raw, { conversationId, cursor, limit: PAGE });
     if (rows.some(({ body }) => body?.message ?? body?.sealed)) return true;

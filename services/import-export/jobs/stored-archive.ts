@@ -37,7 +37,7 @@ export class StoredArchive implements ArchiveSource {
 
   async *read(from: number, until: number): AsyncGenerator<Buffer> {
     const end = Math.min(until, this.sizeBytes);
-    for (let at = from; at < end; ) {
+    for (let at = from; at < end;) {
       const start = at - (at % BLOCK_BYTES);
       // No other entry needs the blocks that lie entirely within this range.
       const wholeEnd = Math.min(end - (end % BLOCK_BYTES), at + UNCACHED_BYTES_MAX);

@@ -133,7 +133,7 @@ export class StoredHistory {
   ): Promise<StoredHistory> {
     const { rows, ...conversation } = await source.listImportedRows({ conversationId, tag });
     const history = new StoredHistory(source, conversationId, conversation);
-    for (let page = { rows, nextAfter: conversation.nextAfter }; ; ) {
+    for (let page = { rows, nextAfter: conversation.nextAfter }; ;) {
       for (const row of page.rows) history.#add(row);
       if (page.nextAfter === 0) break;
       page = await source.listImportedRows({ conversationId, tag, afterSequence: page.nextAfter });

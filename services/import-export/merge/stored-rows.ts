@@ -43,7 +43,7 @@ export async function* readRows(
         yield row;
         if (row.sequence >= lastTrimmed) break;
       }
-    for (let sequence = Math.max(after, first - 1); sequence < through; ) {
+    for (let sequence = Math.max(after, first - 1); sequence < through;) {
       const cursor = { epoch, sequence };
       const limit = Math.min(PAGE, through - sequence);
       const { rows } = await broker.pages.rows(raw, { conversationId, cursor, limit });

@@ -221,7 +221,7 @@ export class DirectoryStore implements ProbedStore {
     { key }: Pick<FileRef, 'key'>,
     { from, until }: ByteRange,
   ): AsyncGenerator<Uint8Array> {
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const number = Math.floor(at / PART_BYTES) + 1;
       const start = (number - 1) * PART_BYTES;
       const end = Math.min(until, start + PART_BYTES);

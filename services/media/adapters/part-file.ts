@@ -199,7 +199,7 @@ class BlockEncryptor {
   }
 
   write(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + BLOCK_BYTES - this.#filled);
       this.#cipher ??= this.#createCipher();
       this.#appendOutput(this.#cipher.update(piece));

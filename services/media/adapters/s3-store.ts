@@ -393,7 +393,7 @@ export class S3Store implements ProbedStore {
 
   async #listParts(file: FileRef): Promise<readonly StoredPart[]> {
     const parts: StoredPart[] = [];
-    for (let marker: string | undefined; ; ) {
+    for (let marker: string | undefined; ;) {
       const command = new ListPartsCommand({
         ...this.#toUploadParams(file),
         PartNumberMarker: marker,

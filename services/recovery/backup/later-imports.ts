@@ -15,7 +15,7 @@ export async function listImportedSince(
 ): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
   for (const act of IMPORT_ACTS)
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const { entries, hasMore } = await server.listAudit({ act, sinceTimeMs, after });
       for (const { about } of entries) ids.add(about);
       if (!hasMore) break;

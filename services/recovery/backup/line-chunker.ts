@@ -47,7 +47,7 @@ export async function* readLines(
 ): AsyncGenerator<string> {
   for (const part of parts) {
     const text = gunzipSync(await read(part)).toString();
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       const end = text.indexOf('\n', at);
       yield text.slice(at, end);
       at = end + 1;

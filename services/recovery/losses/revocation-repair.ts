@@ -68,7 +68,7 @@ export async function repairRevocations(
   // In the account log, a service token is a session of the system user.
   const tokens = await revoke(options, 'tokens', [SYSTEM_USER]);
   let sessions = 0;
-  for (let after: string | null = repair.after; after !== null; ) {
+  for (let after: string | null = repair.after; after !== null;) {
     if (options.signal.aborted) return;
     checkpoint();
     const ids: string[] = (await run(options, 'users', [after])).map((row) =>

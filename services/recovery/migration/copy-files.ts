@@ -79,7 +79,7 @@ export async function copyFiles(
 /** Reopens unfinished uploads in the new store. Their clients upload the parts again. */
 export async function restartUploads({ database, to }: FileStores): Promise<void> {
   if (!(await readAnyRow(database, 'media'))) return;
-  for (let key = '0'.repeat(32); ; ) {
+  for (let key = '0'.repeat(32); ;) {
     const rows = await database.query(LIST_UPLOADS, [key]);
     if (rows.length === 0) return;
     for (const row of rows) {

@@ -46,7 +46,7 @@ export class ModelClient {
     const first = this.#dialect;
     const retryUntilMs = performance.now() + Math.min(RETRIES_MS_MAX, this.#settings.deadlineMs);
     const backoffs = [...RETRY_MS];
-    for (let dialect = first; ; ) {
+    for (let dialect = first; ;) {
       let headers: Headers | undefined;
       let hasOutput = false;
       const ended = new AbortController();

@@ -99,7 +99,7 @@ export class CallTable {
 
   /** Reads every call, because `user_ids` omits ended calls and a caller who has left. */
   async eraseUser(userId: string): Promise<void> {
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const rows = await this.#query('page', [after]);
       if (rows.length === 0) return;
       for (const row of rows) {

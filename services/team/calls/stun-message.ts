@@ -29,7 +29,7 @@ export function readStunResponse(bytes: Buffer, request: Buffer): Map<number, Bu
   const end = HEADER_BYTES + bytes.readUInt16BE(2);
   if (bytes.length < end) return undefined;
   const attributes = new Map<number, Buffer>();
-  for (let at = HEADER_BYTES; at + 4 <= end; ) {
+  for (let at = HEADER_BYTES; at + 4 <= end;) {
     const length = bytes.readUInt16BE(at + 2);
     if (at + 4 + length > end) return undefined;
     attributes.set(bytes.readUInt16BE(at), bytes.subarray(at + 4, at + 4 + length));

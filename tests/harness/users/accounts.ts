@@ -140,7 +140,7 @@ export async function createGroup(base: string, members: readonly Account[]): Pr
 /** Returns the text of every message in a conversation, oldest first. */
 export async function fetchTexts(base: string, reader: Account, of: string): Promise<string[]> {
   const texts: string[] = [];
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const path = `/v1/conversations/${of}/messages?limit=200&after=${after}`;
     const { status, body } = await call(base, 'GET', path, { token: reader.accessToken });
     if (status !== 200)

@@ -37,7 +37,7 @@ let closeSheet: Handler | undefined;
 export const fabric: object = withInertMethods({
   // oxlint-disable-next-line max-params -- React Native defines the signature.
   createNode(_tag: number, name: string, _rootTag: number, _props: object, fiber: Fiber) {
-    for (root = fiber; root.return !== null; ) root = root.return;
+    for (root = fiber; root.return !== null;) root = root.return;
     if (name === 'RNCSafeAreaProvider') {
       const nativeEvent = { insets: { top: 0, right: 0, bottom: 0, left: 0 }, frame: {} };
       setTimeout(() => getHandler(fiber.memoizedProps, 'onInsetsChange')?.({ nativeEvent }));

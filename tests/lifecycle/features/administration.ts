@@ -54,7 +54,7 @@ export const adminConsole: Feature<Caller> = {
 /** The API returns groups in no particular order, and can repeat them. */
 async function listGroups(world: World): Promise<Json> {
   const groups: Json = {};
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page: { groups?: { conversationId: string }[]; next?: string } = await world.callAdmin(
       'ListGroups',
       { after },

@@ -176,7 +176,7 @@ export const search: Feature<void> = {
   async observe(world) {
     const { bob, tracked } = world.shared;
     const hits: Commit[] = [];
-    for (let token: string | undefined = ''; token !== undefined; ) {
+    for (let token: string | undefined = ''; token !== undefined;) {
       const line: string = `GET /v1/search/messages?query=${TRACKED_WORD}&pageSize=100&pageToken=${encodeURIComponent(token)}`;
       const page = await searchIndexed(world.installation.nodes, () =>
         world.call<{ hits?: Commit[]; nextPageToken?: string }>(bob, line),

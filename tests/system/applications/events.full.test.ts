@@ -84,7 +84,7 @@ async function sendEverywhere(round: string): Promise<void> {
 /** Reads from the oldest event without committing. */
 async function readAll(tenant: Tenant, topic: string): Promise<readonly Event[]> {
   const events: Event[] = [];
-  for (let position = ''; ; ) {
+  for (let position = ''; ;) {
     const page = await createReader(tenant, 'all').read(topic, {
       from: 'earliest',
       after: position,

@@ -152,7 +152,7 @@ describe('the isolation of applications', () => {
   async function readEvents(tenant: Tenant): Promise<unknown[]> {
     const events: unknown[] = [];
     for (const topic of (await tenant.call('Topics.List', {})).topics)
-      for (let position = ''; ; ) {
+      for (let position = ''; ;) {
         const page = await tenant.call('Topics.Read', {
           topic,
           group: 'read',

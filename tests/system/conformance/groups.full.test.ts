@@ -195,7 +195,7 @@ describe('conformance of large groups', () => {
         'GROUP_FULL',
       );
       const listed = new Set<string>();
-      for (let pageToken = ''; ; ) {
+      for (let pageToken = ''; ;) {
         const page = await owner.callOk('Conversations.ListMembers', {
           conversationId,
           pageSize: 200,

@@ -394,7 +394,7 @@ async function listMessageTexts(
   conversationId: string,
 ): Promise<(string | undefined)[]> {
   const found: (string | undefined)[] = [];
-  for (let after = 0, head = 1; after < head; ) {
+  for (let after = 0, head = 1; after < head;) {
     const page = await reader.callOk('Messages.List', {
       conversationId,
       ...(after === 0 ? { before: PAGE + 1 } : { after }),
@@ -468,7 +468,7 @@ async function listAllConversations(
   since: string,
 ): Promise<{ readonly ids: ReadonlySet<string>; readonly syncToken: string }> {
   const ids = new Set<string>();
-  for (let pageToken = ''; ; ) {
+  for (let pageToken = ''; ;) {
     const page = await reader.callOk('Sync.ListConversations', {
       since,
       pageSize: PAGE,

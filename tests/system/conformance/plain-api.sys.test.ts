@@ -315,7 +315,7 @@ describe('conformance of the plain API', () => {
         }),
       );
     const seen = new Set<unknown>();
-    for (let ack = ''; ; ) {
+    for (let ack = ''; ;) {
       const query = `/get-messages?limit=200&ack=${encodeURIComponent(ack)}`;
       const { status, body } = await request('GET', query, { as: ben });
       assert.equal(status, 200, JSON.stringify(body));

@@ -285,7 +285,7 @@ async function readAll(
 
 async function readLog(url: string, user: Account, conversation: string): Promise<FinalLog> {
   const rows: FinalRow[] = [];
-  for (let query = '', head = 1; rows.length < head; ) {
+  for (let query = '', head = 1; rows.length < head;) {
     const { status, body } = await call(
       url,
       'GET',

@@ -240,7 +240,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
   /** Returns the number of acknowledged notes that cannot be read. */
   async function missing(): Promise<number> {
     const found = new Set<string>();
-    for (let before = Number.MAX_SAFE_INTEGER; ; ) {
+    for (let before = Number.MAX_SAFE_INTEGER; ;) {
       const at = before === Number.MAX_SAFE_INTEGER ? '' : `&before=${before}`;
       const path = `${conversation()}/messages?limit=100${at}`;
       const { status, body } = await call(server.url, 'GET', path, { token: ana.accessToken });

@@ -292,7 +292,7 @@ describe('account keys', () => {
         ['c0', 'recovery'],
       );
       const pages: string[][] = [];
-      for (let pageToken = ''; pages.length === 0 || pageToken !== ''; ) {
+      for (let pageToken = ''; pages.length === 0 || pageToken !== '';) {
         const input = { names: [], prefix: 'c/', pageToken };
         const { entries, nextPageToken } = await node.identity.getVault(ann, input);
         pages.push(entries.map(({ name }) => name));

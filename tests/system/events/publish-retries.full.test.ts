@@ -104,7 +104,7 @@ describe('retries of broker.v1.Publish', () => {
   async function readIds(conversationId: string): Promise<string[]> {
     const read = promisify(client.Read.bind(client));
     const ids: string[] = [];
-    for (let cursor: object = { sequence: 0 }; ; ) {
+    for (let cursor: object = { sequence: 0 }; ;) {
       const page = await read({ conversationId, cursor, limit: 200 }, metadata);
       if (page.rows === undefined) return ids;
       ids.push(...page.rows.map(({ clientMessageId }) => clientMessageId));

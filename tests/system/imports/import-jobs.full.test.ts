@@ -105,7 +105,7 @@ describe('an import job', function () {
   async function readMessages(channel: Json | undefined): Promise<string[][]> {
     type Message = { sequence: number; senderUserId: string; content?: { message?: Json } };
     const all: string[][] = [];
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const path = `/v1/conversations/${String(channel?.['conversationId'])}/messages`;
       const page = await ana.request('GET', `${path}?after=${after}&limit=200`);
       const messages = (page['messages'] ?? []) as Message[];

@@ -98,7 +98,7 @@ export class SplitTraffic {
     for (const group of this.busy) {
       const sent = this.sent.filter((one) => one.group === group);
       const stored: string[] = [];
-      for (let after = 1; ; ) {
+      for (let after = 1; ;) {
         const page = await this.reader.request(
           'GET',
           `/v1/conversations/${group}/messages?limit=200&after=${after}`,

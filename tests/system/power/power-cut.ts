@@ -167,7 +167,7 @@ function readJournals(journal: string): {
   const syncs = new Map<string, bigint>();
   for (const name of readdirSync(journal)) {
     const bytes = readFileSync(join(journal, name));
-    for (let at = 0; at + RECORD_BYTES <= bytes.length; ) {
+    for (let at = 0; at + RECORD_BYTES <= bytes.length;) {
       if (bytes.readUInt32LE(at) !== MAGIC)
         throw new TypeError(`the journal ${name} is damaged at ${at}`);
       const kind = bytes.readUInt32LE(at + 4);

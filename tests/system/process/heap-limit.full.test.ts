@@ -28,7 +28,7 @@ describe('a server at its heap limit', () => {
 
   it('rejects connections with a delay instead of crashing, and still serves its users', async () => {
     // Garbage also counts as used, so the server accepts more users after a collection.
-    for (let rejectedRounds = 0; rejectedRounds < 10; ) {
+    for (let rejectedRounds = 0; rejectedRounds < 10;) {
       assert.ok(clients.length < USERS_MAX, 'the server keeps accepting connections');
       const errors = await Promise.all((await createUsers(server.url, 48)).map(connect));
       const full = errors.filter((error) => error?.metadata['limit'] === 'memory');

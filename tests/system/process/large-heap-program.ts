@@ -60,7 +60,7 @@ async function runHeapThread(load: { usersPerSecond: number; collections: number
     for (const entry of list.getEntries() as { detail?: { kind?: number } }[])
       if (entry.detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) collections++;
   }).observe({ type: 'gc' });
-  for (let turn = 0; collections < load.collections; ) {
+  for (let turn = 0; collections < load.collections;) {
     for (let i = 0; i < (load.usersPerSecond * TICK_MS) / 1000; i++, turn++) {
       users[turn % USERS] = undefined;
       for (let k = 0; k < ITEMS_PER_USER; k++) addItem(turn % USERS);

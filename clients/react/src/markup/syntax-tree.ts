@@ -73,7 +73,7 @@ export function parseCode({ text, language, share }: Code): SyntaxNode[] {
   const nodes: SyntaxNode[] = [];
   let [work, elements] = [WORK_MAX * share, ELEMENTS_MAX * share];
   let at = 0;
-  for (let size = WINDOW_UNITS; at < text.length && elements >= 0; ) {
+  for (let size = WINDOW_UNITS; at < text.length && elements >= 0;) {
     const end = text.indexOf('\n', at + size);
     const code = text.slice(at, end === -1 ? undefined : end + 1);
     work -= code.length ** 2;

@@ -11,13 +11,7 @@ import type { Reason } from '../../../../core/portable/reasons.ts';
  * - `signed-out`: the session has ended.
  */
 export type ProblemKind =
-  | 'offline'
-  | 'unreachable'
-  | 'wrong-url'
-  | 'origin'
-  | 'token'
-  | 'token-provider'
-  | 'signed-out';
+  'offline' | 'unreachable' | 'wrong-url' | 'origin' | 'token' | 'token-provider' | 'signed-out';
 
 export const SIGNED_OUT = 'the user is signed out of the app; sign in again';
 

@@ -141,7 +141,7 @@ export abstract class HttpConnection implements TransportConnection {
     // React Native cannot stream a response.
     if (reader === undefined) return response.text();
     const decoder = new TextDecoder();
-    for (let text = ''; ; ) {
+    for (let text = ''; ;) {
       const { value } = await reader.read();
       if (value === undefined) return text;
       this.reportProgress(text.length);

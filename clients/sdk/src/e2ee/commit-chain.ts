@@ -360,7 +360,7 @@ export class CommitChain {
     const { groups, account } = this.#options;
     const rows: CommitRow[] = [];
     let group: Group | undefined;
-    for (let at = commit; at > 0 && rows.length < rowsMax && !this.#unreachable.has(at); ) {
+    for (let at = commit; at > 0 && rows.length < rowsMax && !this.#unreachable.has(at);) {
       const end = ring.findHead(at);
       if (end !== undefined) group = groups.decode(fromBase64(end.group));
       // If this commit is known but its group state is not, then its successor is also known, and the requested commit

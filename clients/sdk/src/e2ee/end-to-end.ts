@@ -519,7 +519,7 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   /** Polls until another device has approved this one. */
   async #waitForApproval(account: AccountKeys): Promise<void> {
-    for (let isIn = false; !isIn; ) {
+    for (let isIn = false; !isIn;) {
       await this.#sleep(POLL_MS);
       try {
         await account.check();

@@ -34,7 +34,7 @@ async function* exportMessages(
   users: Set<UserId>,
 ): AsyncGenerator<string> {
   const { client, store } = context;
-  for (let before = (client.getLog(id)?.head ?? 0) + 1; before > 1; ) {
+  for (let before = (client.getLog(id)?.head ?? 0) + 1; before > 1;) {
     const { messages = [] } = await client.history.readPage(id, { before, limit: PAGE_ROWS });
     const oldest = messages[0]?.sequence ?? 1;
     const changes = new StoredChanges(store, id);

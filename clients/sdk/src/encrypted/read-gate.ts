@@ -166,7 +166,7 @@ export class ReadGate {
     for (const message of await history.readMessages(log.id, range))
       messages.set(message.sequence, message);
     // A page of large messages can be short.
-    for (let after = (holes[0]?.from ?? Infinity) - 1; after < span.through; ) {
+    for (let after = (holes[0]?.from ?? Infinity) - 1; after < span.through;) {
       const page = await history.readPage(log.id, { after, limit: span.through - after });
       for (const message of page.messages ?? []) messages.set(message.sequence, message);
       const last = page.messages?.at(-1)?.sequence ?? after;

@@ -41,7 +41,7 @@ export function splitSegments(rendering: Rendering, { from, to }: Span): Segment
   const links = rendering.budget > 0 ? findBareLinks(rendering, { from, to }) : [];
   const pieces: Segment[] = [];
   let at = from;
-  for (let next = 0; at < to && rendering.budget > 0; ) {
+  for (let next = 0; at < to && rendering.budget > 0;) {
     const link = links[next];
     const isInLink = link !== undefined && link.from <= at;
     const end = index.findEdge({ from: at, to: isInLink ? link.to : (link?.from ?? to) });

@@ -150,7 +150,7 @@ async function* readResuming(
   const { server, signal } = download;
   let url = firstUrl;
   let offset = from;
-  for (let failures = 0, rejections = 0; offset < size; ) {
+  for (let failures = 0, rejections = 0; offset < size;) {
     try {
       // The link may have expired. A browser reports that like a network error if the response has no CORS headers.
       if (failures > 1 && server.isReady()) ({ url } = await findLink(download));
@@ -189,7 +189,7 @@ async function* readFrom(
     reader = body?.getReader();
     if (!ok || reader === undefined) throw statusError(status);
     // A proxy may ignore the range and send the whole file.
-    for (let at = status === 206 ? from : 0; at < size; ) {
+    for (let at = status === 206 ? from : 0; at < size;) {
       const { done, value } = await waitForNetwork(download, reader.read(), false);
       if (done)
         throw new ClientError('CORRUPT_ENTRY', 'the file is incomplete', {

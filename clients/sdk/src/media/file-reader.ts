@@ -13,7 +13,7 @@ export function createFileReader(file: Blob, cipher: FileCipher | undefined): Re
   const read: ReadRange = async (from, until) => {
     if (cipher === undefined) return new Uint8Array(await file.slice(from, until).arrayBuffer());
     const range = new Uint8Array(until - from);
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const number = Math.floor(at / ENCRYPTED_CHUNK_BYTES);
       const start = number * ENCRYPTED_CHUNK_BYTES;
       if (last?.number !== number) last = { number, bytes: await cipher.seal(file, number) };

@@ -111,7 +111,7 @@ export class PartUploader {
   async #attempt(part: OutgoingPart, attempts: Attempts): Promise<void> {
     throwIfCanceled(part.signal);
     if (this.#prefersWhole(part, attempts.receivedBytes)) return this.#putWhole(part, STALL_MS);
-    for (attempts.rejectedPieces = 0; attempts.rejectedPieces < REJECTED_PIECES_MAX; ) {
+    for (attempts.rejectedPieces = 0; attempts.rejectedPieces < REJECTED_PIECES_MAX;) {
       const link = await part.openPieces();
       if (link === 'stored') return;
       if (link === undefined) break;
@@ -139,7 +139,7 @@ export class PartUploader {
   }
 
   async #putPieces(part: OutgoingPart, link: PieceLink, attempts: Attempts): Promise<void> {
-    for (let offset = link.offset ?? 0; offset < part.sizeBytes; ) {
+    for (let offset = link.offset ?? 0; offset < part.sizeBytes;) {
       if (offset > attempts.receivedBytes)
         Object.assign(attempts, { receivedBytes: offset, failures: 0, rejectedPieces: 0 });
       part.progress(offset);

@@ -273,7 +273,7 @@ export class Sync {
     if (sequences.length === 0) return;
     const sorted = [...new Set(sequences)].sort((a, b) => a - b);
     // Read nearby sequence numbers as a single range, and the rest individually.
-    for (let i = 0; i < sorted.length; ) {
+    for (let i = 0; i < sorted.length;) {
       let j = i;
       while (j + 1 < sorted.length && (sorted[j + 1] ?? 0) - (sorted[j] ?? 0) <= 8) j += 1;
       const pairs = await this.#store.readCache('messages', {

@@ -101,7 +101,7 @@ function parseDetails({ details, detailNames }: AuditEntry): readonly string[] {
 /** The log can be long, so it is verified in batches. */
 async function verify(operator: AdminClient, onProgress: (text: string) => void): Promise<void> {
   let count = 0;
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const stretch = await operator.call('VerifyAudit', { after });
     count += stretch.entries ?? 0;
     if (stretch.fault !== undefined) return onProgress(adminStrings.isChanged(stretch.fault));

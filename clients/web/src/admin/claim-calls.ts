@@ -9,7 +9,7 @@ const USERS_AT_ONCE = 200;
 
 export async function listClaims(admin: AdminClient): Promise<Claim[]> {
   const claims: Claim[] = [];
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const page = await admin.call('ListClaims', { after: claims.at(-1)?.userId ?? '' });
     claims.push(...(page.claims ?? []));
     hasMore = page.hasMore === true;

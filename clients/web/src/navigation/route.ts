@@ -17,14 +17,7 @@ const PAGE =
 const LIST = '#/';
 
 export type Page =
-  | 'unread'
-  | 'dms'
-  | 'threads'
-  | 'activity'
-  | 'later'
-  | 'channels'
-  | 'archive'
-  | 'search';
+  'unread' | 'dms' | 'threads' | 'activity' | 'later' | 'channels' | 'archive' | 'search';
 
 function parsePage(hash: string): Page | undefined {
   const match = PAGE.exec(hash);

@@ -64,7 +64,7 @@ export async function encryptRows<Key>(
       if (found > 0) await session.run(REWRITE_DUE, [job.rewriteName]);
       return found;
     };
-    for (let found = BATCH; found === BATCH; )
+    for (let found = BATCH; found === BATCH;)
       found = await withRetry(signal, () => runTransaction(database, sealed, { signal }));
   };
   try {

@@ -12,8 +12,7 @@ import { hashEmail, IS_USABLE } from './pg-invite-queue.ts';
 
 /** The account's invitation code, or an address that the provider has verified. */
 export type ClaimProof =
-  | { readonly codeHash: Uint8Array; readonly verifiedEmail: string }
-  | { readonly email: string };
+  { readonly codeHash: Uint8Array; readonly verifiedEmail: string } | { readonly email: string };
 
 const IS_UNLINKED = `kind = 'person' and external_key is null
   and (${HAS_IMPORTED_ID} or exists (select from account_claims c where c.user_id = users.user_id))

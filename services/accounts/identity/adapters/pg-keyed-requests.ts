@@ -95,7 +95,7 @@ export class PgKeyedRequests {
   }
 
   async prune(): Promise<void> {
-    for (let count = PRUNED_AT_ONCE; count === PRUNED_AT_ONCE; )
+    for (let count = PRUNED_AT_ONCE; count === PRUNED_AT_ONCE;)
       count = (await this.#database.query(PRUNE, [])).length;
   }
 }

@@ -139,7 +139,7 @@ export class OpenSearchStore implements IndexStore {
     for (const { conversation, first } of trimmed) {
       const id = encodeUuid(conversation);
       let isCut = false;
-      for (let before: number | undefined = first; before !== undefined; ) {
+      for (let before: number | undefined = first; before !== undefined;) {
         const request = {
           size: BATCH_DOCUMENTS,
           sort: [{ first: 'desc' }],

@@ -106,7 +106,7 @@ export class S3Storage implements BackupLocation {
     readonly Prefix: string;
     readonly Delimiter?: string;
   }): AsyncGenerator<ListObjectsV2Output> {
-    for (let ContinuationToken: string | undefined; ; ) {
+    for (let ContinuationToken: string | undefined; ;) {
       const page = new ListObjectsV2Command({ Bucket: this.#bucket, ...query, ContinuationToken });
       const found = await this.#client.send(page).catch((error: unknown) => {
         throw this.#toStorageError('read', error);

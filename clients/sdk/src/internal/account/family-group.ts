@@ -83,7 +83,7 @@ export async function mailGroupInvites(
   { ttlMs, mail, describeError }: GroupMailOptions,
 ): Promise<readonly MailOutcome[]> {
   const outcomes: MailOutcome[] = [];
-  for (let emails = entries; emails.length > 0; )
+  for (let emails = entries; emails.length > 0;)
     try {
       const { invites, remaining = [] } = await withGroupInvite(
         group,
