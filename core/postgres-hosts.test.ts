@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { findPrimary, parseHostUrls } from './postgres-hosts.ts';
 
 describe('a PostgreSQL URL with several hosts', () => {
-  it('yields one URL per host, each with the same login, database and options', () => {
+  it('yields one URL per host, each with the same login, database and options', async () => {
     const host = fc
       .tuple(
         fc.constantFrom('db', 'db-2.example.org', '10.0.0.9', '[::1]', '[2001:db8::7]'),
@@ -13,7 +13,7 @@ describe('a PostgreSQL URL with several hosts', () => {
       .map(([name, port]) => (port === null ? name : `${name}:${port}`));
     const hostList = fc.array(host, { minLength: 2, maxLength: 5 });
     const attributes = fc.constantFrom('read-write', 'primary', 'any');
-    fc.assert(
+    await fc.assert(
       fc.property(hostList, fc.string(), attributes, (hosts, password, attribute) => {
         const login = `parley:${encodeURIComponent(password).replaceAll('%2C', ',')}`;
         const query = `?sslmode=verify-full&target_session_attrs=${attribute}`;

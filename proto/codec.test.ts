@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { create, toBinary, type DescMessage } from '@bufbuild/protobuf';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { getCodec } from './codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { AddBotRequestSchema } from './gen/parley/admin/v1/admin_pb.ts';
@@ -109,9 +109,9 @@ describe('codec', () => {
     for (const id of [2 ** 53, 1.5, '9007199254740993', 'x', true, {}])
       assert.throws(() => frames.fromJson({ id }), { fault: 'bad-field', path: 'id' });
   });
-  it('decodes 64-bit integers of every length, and rejects truncated ones', () => {
+  it('decodes 64-bit integers of every length, and rejects truncated ones', async () => {
     const requests = getCodec(ListMessagesRequestSchema);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         for (let before = value; before !== 0; before = Math.trunc(before / 64)) {
           const bytes = requests.encode({ before });
@@ -195,9 +195,11 @@ describe('codec', () => {
       request,
     );
   });
-  it('never throws anything but a DecodeError on random bytes', () => {
+  it('never throws anything but a DecodeError on random bytes', async () => {
     let refused = 0;
-    for (const bytes of fc.sample(fc.uint8Array({ maxLength: 59, size: 'max' }), 3000)) {
+    for (const bytes of await fc.sample(fc.uint8Array({ maxLength: 59, size: 'max' }), {
+      numRuns: 3000,
+    })) {
       try {
         frames.decode(bytes);
       } catch (error) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { create, fromBinary, toBinary, type JsonObject } from '@bufbuild/protobuf';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { getCodec } from './codec.ts';
 import { DecodeError } from './decode-error.ts';
@@ -21,17 +21,17 @@ function nest(depth: number): JsonObject {
 }
 
 describe('google.protobuf.Struct', () => {
-  it('is read and written as protobuf-es does', () => {
+  it('is read and written as protobuf-es does', async () => {
     const property = fc.property(objects, (custom) => {
       const ours = users.encode(users.fromJson({ custom }));
       const theirs = toBinary(UserSchema, create(UserSchema, { custom }));
       assert.deepEqual(users.toJson(users.decode(theirs)), { custom });
       assert.deepEqual(fromBinary(UserSchema, ours).custom, custom);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('decodes corrupted bytes to valid JSON, or rejects them', () => {
+  it('decodes corrupted bytes to valid JSON, or rejects them', async () => {
     const property = fc.property(objects, fc.nat(), fc.nat(255), (custom, offset, byte) => {
       const bytes = users.encode({ custom });
       bytes[offset % bytes.length] = byte;
@@ -47,7 +47,7 @@ describe('google.protobuf.Struct', () => {
         decoded,
       );
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it('keeps __proto__ and snake_case keys as data', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hex } from '../core/bytes.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import {
@@ -46,12 +46,12 @@ describe('blocks', () => {
     assert.throws(() => block.row(3), InvariantViolation);
   });
 
-  it('are packed with every row in order, within 64 rows and 64 KiB per block', () => {
+  it('are packed with every row in order, within 64 rows and 64 KiB per block', async () => {
     const lengths = fc.array(fc.oneof(fc.nat(2000), fc.nat(70_000)), {
       minLength: 1,
       maxLength: 150,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 39 }), lengths, (first, sizes) => {
         const rows = buildRows(sizes);
         const blocks = [...packBlocks(first, rows)];
@@ -76,9 +76,9 @@ describe('blocks', () => {
     );
   });
 
-  it('are identical in a shared buffer and in separate buffers, each valid until the next', () => {
+  it('are identical in a shared buffer and in separate buffers, each valid until the next', async () => {
     const space = createReusingAllocator();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(70_000), { minLength: 1, maxLength: 40 }), (sizes) => {
         const rows = buildRows(sizes);
         const own = [...packBlocks(7, rows)];

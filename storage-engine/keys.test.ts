@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareBytes, hex } from '../core/bytes.ts';
 import { getSlot } from '../core/ids.ts';
 import { InvariantViolation } from '../core/invariant.ts';
@@ -33,8 +33,8 @@ describe('state store keys', () => {
     assert.equal(hex(keys.ringKey(16_383)), '623fff');
   });
 
-  it('sort in numeric order', () => {
-    fc.assert(
+  it('sort in numeric order', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (a, b) => {
         const [x, y] = [a % 2 ** 40, b % 2 ** 40];
         const order = Math.sign(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { hex } from '../core/bytes.ts';
 import { InvariantViolation } from '../core/invariant.ts';
@@ -21,8 +21,8 @@ const values = fc
 const bytes = (digits: string): Uint8Array => new Uint8Array(Buffer.from(digits, 'hex'));
 
 describe('sparse values', () => {
-  it('round-trip for any content', () => {
-    fc.assert(
+  it('round-trip for any content', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         const sparse = encodeSparse(value);
         assert.ok(sparse.length <= 5 + value.length + 2 * Math.ceil(value.length / 8));

@@ -1,6 +1,6 @@
 /** The server writes a Slack table as text, and the client parses that text again. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { before, describe, it } from 'mocha';
 import { EmojiNames } from '../core/markup/emoji-names.ts';
 import { deriveSeed } from '../core/testing/test-seed.ts';
@@ -33,13 +33,13 @@ describe('a webhook’s table', () => {
     parser = (await import(PARSER)) as Parser;
   });
 
-  it('keeps every cell in its row and column', () => {
+  it('keeps every cell in its row and column', async () => {
     const cell = fc.record({
       text: fc.string({ unit: fc.constantFrom(...UNITS), maxLength: 4 }),
       form: fc.constantFrom(...FORMS),
     });
     const size = { minLength: 1, maxLength: 4 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(cell, size), size), (rows) => {
         const table = {
           type: 'table',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { ScalarType, type DescMessage, type Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { countDecodedFields, getCodec } from '../../proto/codec.ts';
@@ -215,8 +215,8 @@ describe('the scanners', () => {
       ? Object.values(value).reduce((sum: number, item) => sum + 1 + countValues(item), 0)
       : 0;
 
-  it('count and split exactly the values that JSON.parse creates', () => {
-    fc.assert(
+  it('count and split exactly the values that JSON.parse creates', async () => {
+    await fc.assert(
       fc.property(values, indents, (items, indent) => {
         const text = JSON.stringify(items, undefined, indent);
         const budget = new CountingBudget();
@@ -231,10 +231,10 @@ describe('the scanners', () => {
     );
   });
 
-  it('find a flood behind any JSON value in any field', () => {
+  it('find a flood behind any JSON value in any field', async () => {
     const flood = JSON.stringify(repeat(3000, {}));
     const paths = fc.constantFrom(...listFieldPaths(ClientFrameSchema));
-    fc.assert(
+    await fc.assert(
       fc.property(paths, values, indents, (path, [value], indent) => {
         const frame = path.reduceRight<unknown>(
           (inner, field) => ({ [field.jsonName]: isRepeated(field) ? [inner] : inner }),
@@ -254,7 +254,7 @@ describe('the scanners', () => {
     assert.equal(countDecodedFields() - before, 3);
   });
 
-  it('count every protobuf field that the decoder reads, however the bytes are damaged', () => {
+  it('count every protobuf field that the decoder reads, however the bytes are damaged', async () => {
     const seeds = TABLE_METHODS.flatMap((method) =>
       Array.from(generateFloods({ ...method, bytesMax: 1024 }, 'proto'), ([, body]) => ({
         ...method,
@@ -262,7 +262,7 @@ describe('the scanners', () => {
       })),
     );
     const damage = fc.array(fc.tuple(fc.nat(24), fc.nat(255)), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(seeds.length - 1), damage, (index, changes) => {
         const { input, body } = seeds[index] as (typeof seeds)[number];
         const bytes = Buffer.from(body);
@@ -282,7 +282,7 @@ describe('the scanners', () => {
           `${input.typeName} ${bytes.toString('hex', 0, 32)}: ${decoded} fields decoded, ${budget.count} counted`,
         );
       }),
-      { seed: deriveSeed(3), numRuns: 1000, includeErrorInReport: true },
+      { seed: deriveSeed(3), numRuns: 1000 },
     );
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
@@ -26,16 +26,16 @@ const frames = fc
   .map((frame) => Buffer.from(codec.encode(frame)));
 
 describe('decodeTextSend', () => {
-  it('decodes plain text sends exactly like the codec', () => {
-    fc.assert(
+  it('decodes plain text sends exactly like the codec', async () => {
+    await fc.assert(
       fc.property(frames, (bytes) => assert.deepEqual(decodeTextSend(bytes), codec.decode(bytes))),
       { seed: deriveSeed(1), numRuns: 300 },
     );
   });
 
-  it('agrees with the codec on every changed or truncated frame that it accepts', () => {
+  it('agrees with the codec on every changed or truncated frame that it accepts', async () => {
     const outcomes = new Set();
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.nat(255), (bytes, value) => {
         for (const at of bytes.keys())
           for (const changed of [
@@ -69,8 +69,8 @@ describe('decodeSingleReceipt', () => {
   const marks = fc.array(mark, { maxLength: 2 });
   const receipts = fc.record({ delivered: marks, read: marks });
 
-  it('accepts receipts with one marker, and agrees with the codec on every changed or truncated frame', () => {
-    fc.assert(
+  it('accepts receipts with one marker, and agrees with the codec on every changed or truncated frame', async () => {
+    await fc.assert(
       fc.property(receipts, fc.nat(255), (receipt, value) => {
         const bytes = Buffer.from(codec.encode({ receipt }));
         const isSingle = receipt.delivered.length + receipt.read.length === 1;

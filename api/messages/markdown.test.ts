@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
@@ -23,13 +23,13 @@ function checkAsMessage(markdown: string) {
 }
 
 describe('the Markdown of a send', () => {
-  it('is always a valid message without mentions', () => {
+  it('is always a valid message without mentions', async () => {
     const texts = fc.string({ unit: fc.constantFrom(...PIECES), maxLength: 30, size: 'max' });
     const property = fc.property(
       texts.filter((text) => !isBlank(text)),
       checkAsMessage,
     );
-    fc.assert(property, { seed: TEST_SEED, numRuns: 2000 });
+    await fc.assert(property, { seed: TEST_SEED, numRuns: 2000 });
   });
 
   it('fits a message at the length limit, and is rejected beyond it', () => {

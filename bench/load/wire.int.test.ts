@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { fromJson, toBinary } from '@bufbuild/protobuf';
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { after, before, describe, it } from 'mocha';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { encodeSendHead } from './frames.ts';
@@ -20,12 +20,12 @@ describe('the load generator', () => {
   before(() => once(server.listen(0, '127.0.0.1'), 'listening'));
   after(() => void server.close());
 
-  it('encodes a send as the protobuf library does', () => {
+  it('encodes a send as the protobuf library does', async () => {
     const lengths = fc.oneof(
       fc.integer({ min: 1, max: 140 }),
       fc.integer({ min: 16_330, max: 16_390 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(300), lengths, (id, previous, length) => {
         const fields = {
           outboxId: 'o',
@@ -46,8 +46,8 @@ describe('the load generator', () => {
     );
   });
 
-  it('reads the stamp that it wrote', () => {
-    fc.assert(
+  it('reads the stamp that it wrote', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(), fc.nat(9), (serial, eighths, offset) => {
         const sentMs = 1_800_000_000_000 + eighths / 8;
         const row = Buffer.alloc(60, '~7');
@@ -79,7 +79,7 @@ describe('the load generator', () => {
       ),
     );
     await fc.assert(
-      fc.asyncProperty(messages, fc.integer({ min: 1, max: 90 }), async (sent, step) => {
+      fc.property(messages, fc.integer({ min: 1, max: 90 }), async (sent, step) => {
         const received: string[] = [];
         const client = new NatsClient({
           onRow: (_subject, _sequence, { bytes, start, end }) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hex } from '../../core/bytes.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -172,14 +172,14 @@ describe('an account', () => {
     );
   });
 
-  it('is unchanged by any number of flushes and reloads, and equals a plain fold', () => {
+  it('is unchanged by any number of flushes and reloads, and equals a plain fold', async () => {
     const step = fc.record({
       conversation: fc.nat(5),
       sequence: fc.integer({ min: 1, max: 8 }),
       joined: fc.boolean(),
       restart: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const accounts = new AccountFixture();
         const steady = new AccountFixture();

@@ -2,7 +2,7 @@
 // @group broker
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hex } from '../../core/bytes.ts';
 import { COMMAND_KIND, SEND_FLAG } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -530,8 +530,8 @@ describe('the conversation machine', () => {
     [4, 'members in the header'],
     [20, 'members in pages'],
   ] as const)
-    it(`${title} (${where}; R036, R138, R139, R140; cases 17, 43, 45)`, () => {
-      fc.assert(
+    it(`${title} (${where}; R036, R138, R139, R140; cases 17, 43, 45)`, async () => {
+      await fc.assert(
         fc.property(fc.array(step, { minLength: 1, maxLength: 200, size: 'max' }), (steps) => {
           const trio = new ModelFixture(membersMax);
           for (const step of steps) trio.step(step);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Arena } from './arena.ts';
 import { IdTable } from './id-table.ts';
 import { IdWords, readU48, U48_MAX, writeU48 } from './packed.ts';
@@ -8,8 +8,8 @@ import { RecencyList } from './recency-list.ts';
 import { RowAllocator } from './row-allocator.ts';
 
 describe('an arena', () => {
-  it('allocates non-overlapping blocks of sufficient size and frees them', () => {
-    fc.assert(
+  it('allocates non-overlapping blocks of sufficient size and frees them', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 1, max: 40_000 }), fc.boolean()), { maxLength: 60 }),
         (steps) => {
@@ -61,9 +61,9 @@ describe('an arena', () => {
 });
 
 describe('an id table', () => {
-  it('behaves like a map under any insertions and removals, even when all keys collide', () => {
+  it('behaves like a map under any insertions and removals, even when all keys collide', async () => {
     const key = fc.tuple(fc.nat(40), fc.nat(1));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.boolean()), { maxLength: 300 }), (steps) => {
         const table = new IdTable();
         const map = new Map<string, number>();

@@ -2,7 +2,7 @@
 // @group broker
 /** Compares an application's group with a model of plain objects, and with a replica that restarts at random. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -184,7 +184,7 @@ function compareView(shard: Shard, model: GroupModel): void {
 }
 
 describe("an application's group", () => {
-  it('behaves as the model does, and a replica that restarts stays equal in every byte', () => {
+  it('behaves as the model does, and a replica that restarts stays equal in every byte', async () => {
     const step = fc.record({
       action: fc.constantFrom(...ACTIONS, 'added', 'added', 'send', 'unban'),
       user: fc.nat(USERS - 1),
@@ -206,6 +206,6 @@ describe("an application's group", () => {
       for (const shard of [leader, follower]) shard.flush();
       assert.deepEqual(follower.stored, leader.stored);
     });
-    fc.assert(property, { numRuns: 30 });
+    await fc.assert(property, { numRuns: 30 });
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FLAG, RowView, encodeRow } from '../../core/row.ts';
@@ -148,7 +148,7 @@ describe('message pages from the hand-written encoder', () => {
 });
 
 describe('a scan answer', () => {
-  it('has the same bytes as the general codec writes', () => {
+  it('has the same bytes as the general codec writes', async () => {
     const number = fc.oneof(fc.nat(200), fc.maxSafeNat());
     const message = fc.record({
       sequence: number,
@@ -164,7 +164,7 @@ describe('a scan answer', () => {
       channelName,
     });
     const codec = getCodec(ScanAnswerSchema);
-    fc.assert(
+    await fc.assert(
       fc.property(
         answers,
         (answer) => Buffer.compare(encodeScanAnswer(answer), codec.encode(answer)) === 0,

@@ -2,7 +2,7 @@
 // @group broker
 /** Compares a store's threads with a reference model, under pipelined commands, flushes, evictions and crashes. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -245,7 +245,7 @@ async function runScenario(seed: number): Promise<void> {
 
 describe('threads in a store', () => {
   it('match the reference model', () =>
-    fc.assert(fc.asyncProperty(fc.nat(), runScenario), {
+    fc.assert(fc.property(fc.nat(), runScenario), {
       numRuns: 12,
       endOnFailure: true,
       examples: [[1819838621]],

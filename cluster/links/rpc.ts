@@ -28,7 +28,7 @@ interface Request {
 interface CallPort {
   // oxlint-disable-next-line typescript/no-explicit-any -- as in MessagePort
   on(event: 'message', listener: (message: any) => void): unknown;
-  postMessage(message: object, transfer?: readonly MessagePort[]): void;
+  postMessage(message: object, transfer: MessagePort[]): void;
 }
 
 interface Response {
@@ -43,7 +43,7 @@ interface Response {
  */
 export function serveCalls(port: CallPort, log: Logger, ...targets: readonly object[]): void {
   port.on('message', (request: Request) => {
-    void handleRequest(targets, request, log).then((response) => port.postMessage(response));
+    void handleRequest(targets, request, log).then((response) => port.postMessage(response, []));
   });
 }
 

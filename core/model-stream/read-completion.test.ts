@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { TEST_SEED } from '../testing/test-seed.ts';
 import { ChatCompletionError } from './completion-error.ts';
@@ -121,12 +121,15 @@ describe('reasoning in a model’s content', () => {
   ] as const)
     it(`leaves ${JSON.stringify(answer ?? content)} of ${JSON.stringify(content)}, however it is divided`, () =>
       fc.assert(
-        fc.asyncProperty(fc.infiniteStream(fc.integer({ min: 1, max: 12 })), async (sizes) => {
-          let body = '';
-          for (let at = 0; at < content.length;)
-            body += encodeChunk(content.slice(at, (at += Number(sizes.next().value))));
-          assert.deepEqual(await read(body + DONE), [answer ?? content, 'stop']);
-        }),
+        fc.property(
+          fc.iterator(fc.integer({ min: 1, max: 12 }), { minLength: Infinity }),
+          async (sizes) => {
+            let body = '';
+            for (let at = 0; at < content.length;)
+              body += encodeChunk(content.slice(at, (at += Number(sizes.next().value))));
+            assert.deepEqual(await read(body + DONE), [answer ?? content, 'stop']);
+          },
+        ),
         { seed: TEST_SEED, numRuns: 30 },
       ));
 });

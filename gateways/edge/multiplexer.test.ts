@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { KIB } from '../../core/units.ts';
@@ -61,7 +61,7 @@ function describeData(payload: Buffer, isText: boolean): string {
 }
 
 describe('the session multiplexer', () => {
-  it('delivers each session’s data in order and then its close, however batches are delayed', () => {
+  it('delivers each session’s data in order and then its close, however batches are delayed', async () => {
     const step = fc.record({
       index: fc.nat(2),
       size: fc.oneof(fc.nat(200), fc.nat(300 * KIB)),
@@ -88,7 +88,7 @@ describe('the session multiplexer', () => {
       );
       assert.equal(edge.stream.sessionCount + node.stream.sessionCount, 0);
     });
-    fc.assert(property, { numRuns: 50 });
+    await fc.assert(property, { numRuns: 50 });
   });
 
   it('holds back only a stalled session, and closes it without waiting forever', () => {
@@ -140,11 +140,11 @@ describe('the session multiplexer', () => {
       assert.equal(node.received[0]?.at(-1), 'close 1013');
     });
 
-  it('never throws on a corrupted batch', () => {
+  it('never throws on a corrupted batch', async () => {
     const data = { payload: Buffer.from('hello'), text: true };
     const valid = codec.encode({ events: [{ open: { host: 'a' } }, { data }, { close: {} }] });
     const edits = fc.array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)));
-    fc.assert(
+    await fc.assert(
       fc.property(edits, (changes) => {
         const bytes = Uint8Array.from(valid);
         for (const [at, value] of changes) bytes[at] = value;

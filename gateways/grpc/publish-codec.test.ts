@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
@@ -11,11 +11,11 @@ import { decodeTextPublish } from '../../api/codecs/text-send.ts';
 import { PUBLISH_CODEC } from './publish-codec.ts';
 
 describe('the fast paths of Publish', () => {
-  it('decode text sends like the codec, including every changed or truncated request that they accept', () => {
+  it('decode text sends like the codec, including every changed or truncated request that they accept', async () => {
     const codec = getCodec(PublishRequestSchema);
     const body = fc.string().map((text) => ({ message: { text: { body: `é${text}` } } }));
     const send = fc.record({ to: fc.string(), clientMessageId: fc.uuid(), body });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ as: fc.string(), send }), fc.nat(255), (request, value) => {
         const bytes = Buffer.from(codec.encode(request));
         assert.deepEqual(decodeTextPublish(bytes), codec.decode(bytes));
@@ -32,7 +32,7 @@ describe('the fast paths of Publish', () => {
     );
   });
 
-  it('encode commits like the codec', () => {
+  it('encode commits like the codec', async () => {
     const commits = fc.record({
       conversationId: fc.uuid(),
       sequence: fc.maxSafeNat(),
@@ -41,7 +41,7 @@ describe('the fast paths of Publish', () => {
       queued: fc.nat(),
       replayed: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(commits, (commit) => {
         const expected = Buffer.from(getCodec(PublishResponseSchema).encode({ commit }));
         assert.deepEqual(PUBLISH_CODEC.responseSerialize({ commit }), expected);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { BODY_KIND, encodeRow, ROW_FLAG, RowView, type BodyKind } from '../../core/row.ts';
@@ -48,7 +48,7 @@ describe('row frames', () => {
     assert.equal(formsWithDevice(BODY_KIND.sealed), 0);
   });
 
-  it('have the codec’s protobuf bytes for the fields of their JSON form', () => {
+  it('have the codec’s protobuf bytes for the fields of their JSON form', async () => {
     const id = fc.oneof(
       fc.uint8Array({ minLength: 16, maxLength: 16 }),
       fc.constant(new Uint8Array(16)),
@@ -79,6 +79,6 @@ describe('row frames', () => {
         assert.deepEqual(frames.getChunk('proto', form), encodeFrame('proto', frame));
       }
     });
-    fc.assert(property, { seed: TEST_SEED, numRuns: 300 });
+    await fc.assert(property, { seed: TEST_SEED, numRuns: 300 });
   });
 });

@@ -107,7 +107,7 @@ function sendMalformedFrame(port: number, format: Format): Promise<number | 'clo
     socket.on('close', () => resolve('closed'));
     socket.write(buildHandshake(port, format));
     let isOpen = false;
-    socket.on('data', (data) => {
+    socket.on('data', (data: Buffer) => {
       if (!isOpen) {
         isOpen = true;
         socket.write(Buffer.from([0xf1, 0x80, 0, 0, 0, 0]));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { after, describe, it } from 'mocha';
 import { isDeclaredPublic, setOutboundProxy } from './proxy.ts';
 import { parseDomainRule, parseHostRule, parseProxyUrl } from './proxy-settings.ts';

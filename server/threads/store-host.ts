@@ -439,7 +439,7 @@ export class StoreHost {
       transferList: [port2],
       resourceLimits: SMALL_HEAP,
     });
-    this.#syncThread.on('error', (error) => this.#fatal('the sync thread failed', error));
+    this.#syncThread.on('error', (error: Error) => this.#fatal('the sync thread failed', error));
     const remote = new RemoteWal(toSyncPort<SyncRequest, SyncReply>(port1), {
       synced: (frame) => listener.synced(frame),
       onSpaceChanged: (isLow) => listener.onSpaceChanged(isLow),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { SourceMessage } from './contract.ts';
 import { buildRowName, SAME_TIME_MAX, TIME_US_MAX } from './row-names.ts';
@@ -27,7 +27,7 @@ function createMessage(id: number, timeUs: number, body = ''): SourceMessage {
 }
 
 describe('the spool', () => {
-  it('returns each conversation in order of time, however its messages were interleaved', () => {
+  it('returns each conversation in order of time, however its messages were interleaved', async () => {
     const run = fc.record({
       key: fc.constantFrom('a', 'b'),
       timeUs: fc.integer({ min: 1, max: 300 }),
@@ -52,7 +52,7 @@ describe('the spool', () => {
       }
       spool.close();
     });
-    fc.assert(property, { seed: 1, numRuns: 20 });
+    await fc.assert(property, { seed: 1, numRuns: 20 });
   });
 
   it('does not keep an index entry per message in memory', () => {
@@ -72,7 +72,7 @@ describe('the spool', () => {
 });
 
 describe('a row name', () => {
-  it('stores the row number, the time and the order in big-endian order', () => {
+  it('stores the row number, the time and the order in big-endian order', async () => {
     const place = fc.record({
       timeUs: fc.integer({ min: 0, max: TIME_US_MAX }),
       order: fc.nat(SAME_TIME_MAX - 1),
@@ -82,6 +82,6 @@ describe('a row name', () => {
       assert.equal(name.readUInt16BE(6), 0x8000 + row);
       assert.equal(name.readBigUInt64BE(8), (1n << 63n) | (BigInt(timeUs) << 11n) | BigInt(order));
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });

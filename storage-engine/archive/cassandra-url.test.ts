@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { parseCassandraUrl } from './cassandra-url.ts';
 
 describe('a Cassandra URL', () => {
-  it('carries several hosts, options and any password', () => {
-    fc.assert(
+  it('carries several hosts, options and any password', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (password) => {
         const url = `cassandras://ana:${encodeURIComponent(password)}@a,[::1]:1/chat?dc=eu&ca=/ca.pem&replication=3`;
         assert.deepEqual(parseCassandraUrl(url), {

@@ -6,12 +6,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Connection,
-  metadataV7,
   parseBroker,
   ProtocolError,
   ResponseError,
   type ConnectionOptions,
 } from '@platformatic/kafka';
+import { metadataV7 } from '@platformatic/kafka/apis';
 import { ParleyError } from '../../core/errors.ts';
 import { closedError, configError, unavailableError } from './engine-errors.ts';
 import type { Lane } from './log-driver.ts';

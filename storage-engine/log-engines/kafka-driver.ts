@@ -3,13 +3,8 @@
  * its offset + 1. The first record of `<prefix>.log-owner` identifies the owner of the logs. Writes wait for all
  * in-sync replicas, and brokers expose only records that those replicas have.
  */
-import {
-  deleteRecordsV1,
-  fetchV11,
-  listOffsetsV4,
-  ProduceAcks,
-  produceV7,
-} from '@platformatic/kafka';
+import { ProduceAcks } from '@platformatic/kafka';
+import { deleteRecordsV1, fetchV11, listOffsetsV4, produceV7 } from '@platformatic/kafka/apis';
 import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
 import { assertSameLogs, configError, type LogIdentity } from './engine-errors.ts';
 import {

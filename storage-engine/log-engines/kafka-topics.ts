@@ -1,5 +1,5 @@
 /** Creates the log topics and derives durability guarantees from their settings. */
-import { createPartitionsV1, createTopicsV4, describeConfigsV2 } from '@platformatic/kafka';
+import { createPartitionsV1, createTopicsV4, describeConfigsV2 } from '@platformatic/kafka/apis';
 import { RECORD_BYTES_MAX, type Durability } from './contract.ts';
 import { configError } from './engine-errors.ts';
 import {

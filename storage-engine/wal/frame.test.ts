@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hex } from '../../core/bytes.ts';
 import { InvariantViolation } from '../../core/invariant.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
@@ -52,7 +52,7 @@ describe('frame buffers', () => {
     );
   });
 
-  it('return every record in order and aligned, however they grew', () => {
+  it('return every record in order and aligned, however they grew', async () => {
     const record = fc.record(
       {
         kind: fc.constantFrom(...Object.values(RECORD_KIND)),
@@ -63,7 +63,7 @@ describe('frame buffers', () => {
       },
       { noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { minLength: 1, maxLength: 40 }), (records) => {
         const writer = new FrameWriter(64);
         for (const { kind, shard, index, term, payload } of records)

@@ -2,7 +2,7 @@
 /** Property tests for recovery over random histories, with crashes and bit flips at arbitrary points. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
@@ -130,9 +130,9 @@ class History {
 }
 
 describe('recovery with random histories', () => {
-  it('loses nothing acknowledged and invents nothing after a power failure at any call, across many restarts', () => {
+  it('loses nothing acknowledged and invents nothing after a power failure at any call, across many restarts', async () => {
     const lives = fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), lives, (seed, cuts) => {
         const history = new History(seed);
         for (const calls of cuts) {
@@ -145,8 +145,8 @@ describe('recovery with random histories', () => {
     );
   });
 
-  it('keeps every fully written frame after a kill without a power failure', () => {
-    fc.assert(
+  it('keeps every fully written frame after a kill without a power failure', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.array(fc.integer({ min: 3, max: 60 }), { maxLength: 5 }),
@@ -179,9 +179,9 @@ describe('recovery with random histories', () => {
     }
   });
 
-  it('never accepts a flipped bit anywhere before the last synced frame', () => {
+  it('never accepts a flipped bit anywhere before the last synced frame', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.double({ min: 0, max: 1, noNaN: true }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { MARKDOWN_MAX, splitMarkdown } from '../../core/portable/markup/split-markdown.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
@@ -8,7 +8,7 @@ import { testSplitCases } from './split-cases.ts';
 const removeFences = (text: string) => text.replaceAll(/[`~\s]/g, '');
 
 describe('splitting a long answer', () => {
-  it('fits the first part, shortens the rest and keeps all text', () => {
+  it('fits the first part, shortens the rest and keeps all text', async () => {
     const piece = fc.constantFrom('word', '😀', ' ', '\n', '\n\n', '\n```\n', '\n  ~~~~\n');
     const property = fc.property(fc.array(piece, { minLength: 1 }), (pieces) => {
       const unit = pieces.join('');
@@ -18,7 +18,7 @@ describe('splitting a long answer', () => {
       assert.doesNotMatch(head, /\p{Surrogate}/u);
       assert.equal(removeFences(head + rest), removeFences(text));
     });
-    fc.assert(property, { seed: TEST_SEED });
+    await fc.assert(property, { seed: TEST_SEED });
   });
 
   testSplitCases(splitMarkdown);

@@ -65,7 +65,9 @@ async function run(task: FuzzTask): Promise<FuzzProgress> {
     faults.push(...progress.faults);
     silence.refresh();
   });
-  worker.on('error', (error) => faults.push(`${task.decoder}, behind input ${done}: ${error}`));
+  worker.on('error', (error) =>
+    faults.push(`${task.decoder}, behind input ${done}: ${String(error)}`),
+  );
   await new Promise((ended) => worker.once('exit', ended));
   clearTimeout(silence);
   return { done, faults };

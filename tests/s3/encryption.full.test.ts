@@ -158,7 +158,10 @@ for (const product of ['MinIO', 'SeaweedFS'] as const)
         const job = await createJob(jobs, source);
         const body = source.zip.subarray(0, PART_BYTES);
         const link = await createLink(job, 1, body);
-        const headers = (link.headers ?? []).map(({ name, value = '' }) => [name, value]);
+        const headers = (link.headers ?? []).map(({ name, value = '' }): [string, string] => [
+          name,
+          value,
+        ]);
         const response = await fetch(link.url, { method: 'PUT', headers, body: Buffer.from(body) });
         assert.equal(response.status, 204);
         await jobs.call('CancelImportJob', { jobId: job.jobId });

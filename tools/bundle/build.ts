@@ -131,7 +131,7 @@ function keepLocations({ root, folder, assets }: BuildOptions): Plugin {
 }
 
 function writeChunk({ fileName, code, map }: OutputChunk, { root, folder }: BuildOptions): void {
-  const sources = map?.sources.map((path) => relative(root, resolve(folder, path))) ?? [];
+  const sources = map?.sources.map((path) => relative(root, resolve(folder, path ?? ''))) ?? [];
   writeFileSync(join(folder, fileName), replaceBuiltinImports(code));
   writeFileSync(join(folder, `${fileName}.lines`), encodeLineTable(map?.mappings ?? '', sources));
 }

@@ -4,7 +4,7 @@ import { SourceMap, type SourceMapPayload } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'mocha';
 import { encodeLineTable, findSourceLine } from './line-table.ts';
 
@@ -32,7 +32,7 @@ function encodeMappings(lines: [number, number, number][][]): string {
   return lines.map((segments) => segments.map(encodeSegment).join(',')).join(';');
 }
 
-it('a line table finds the same source line as Node’s source map reader', () => {
+it('a line table finds the same source line as Node’s source map reader', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'parley-lines-'));
   const table = pathToFileURL(join(folder, 'table'));
   const property = fc.property(fc.array(fc.array(SEGMENT)), fc.nat(10), (lines, line) => {
@@ -48,7 +48,7 @@ it('a line table finds the same source line as Node’s source map reader', () =
     }
   });
   try {
-    fc.assert(property);
+    await fc.assert(property);
   } finally {
     rmSync(folder, { recursive: true });
   }

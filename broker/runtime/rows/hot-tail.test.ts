@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { testId } from '../../conversation/test-kit.ts';
 import { createBlankRow } from '../testing/blank-row.ts';
@@ -81,7 +81,7 @@ describe('the hot tail', () => {
     assert.equal(tail.unflushedBytes, 100);
   });
 
-  it('matches a plain list model under any sequence of appends, cuts, flushes, replacements and evictions', () => {
+  it('matches a plain list model under any sequence of appends, cuts, flushes, replacements and evictions', async () => {
     const step = fc.oneof(
       {
         weight: 6,
@@ -100,7 +100,7 @@ describe('the hot tail', () => {
         arbitrary: fc.record({ is: fc.constant('replace'), of: fc.nat(3), n: fc.nat(40) }),
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 60 }),
         fc.integer({ min: 1, max: 4000 }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { Slab } from '../../../core/record.ts';
 import { encodeControl } from '../framed-link.ts';
@@ -101,7 +101,7 @@ function toggleNats({ bus, transport }: End): void {
   transport.offerInbox();
 }
 
-function checkSteps(choices: Step[], check: (a: End, b: End) => void): void {
+async function checkSteps(choices: Step[], check: (a: End, b: End) => void): Promise<void> {
   const property = fc.property(
     fc.array(fc.constantFrom(...choices), { size: 'medium' }),
     (steps) => {
@@ -114,7 +114,7 @@ function checkSteps(choices: Step[], check: (a: End, b: End) => void): void {
       check(a, b);
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 }
 
 describe('NatsTransport', () => {
@@ -143,9 +143,9 @@ describe('NatsTransport', () => {
     assert.deepEqual(b.received, [0]);
   });
 
-  it('survives any control frame, and publishes only to the peer', () => {
+  it('survives any control frame, and publishes only to the peer', async () => {
     const frames = fc.array(fc.tuple(fc.nat(9), fc.uint8Array({ maxLength: 20, size: 'max' })));
-    fc.assert(
+    await fc.assert(
       fc.property(frames, (all) => {
         const [a, b] = connect();
         a.direct.push(...all.map(([kind, rest]) => Buffer.concat([encodeControl(kind), rest])));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../testing/test-seed.ts';
 import { convertMarkdown, convertMrkdwn, type NameResolver } from './dialects.ts';
@@ -80,7 +80,7 @@ describe('text from other chat apps', () => {
       assert.deepEqual(summarize(convertMarkdown(source, NAMES)), wanted, source);
   });
 
-  it('keeps formatting ranges within the text and on character boundaries for any input', () => {
+  it('keeps formatting ranges within the text and on character boundaries for any input', async () => {
     const piece = fc.constantFrom(
       '*',
       '_',
@@ -103,7 +103,7 @@ describe('text from other chat apps', () => {
       '\\',
     );
     const source = fc.array(piece, { maxLength: 40 }).map((pieces) => pieces.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(source, fc.integer({ min: 2, max: 30 }), (text, max) => {
         for (const read of [convertMrkdwn, convertMarkdown]) {
           const whole = read(text, NAMES);
@@ -271,13 +271,13 @@ describe('both converters', () => {
     },
   ];
 
-  it('yield the input without its formatting marks', () => {
+  it('yield the input without its formatting marks', async () => {
     for (const { convert, marks } of formats) {
       const part = fc.tuple(
         fc.constantFrom(...Object.entries(marks)),
         fc.constantFrom(...LITERALS),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.array(part, { maxLength: 8 }),
           fc.constantFrom(' ', '\n', ', '),
@@ -295,7 +295,7 @@ describe('both converters', () => {
     }
   });
 
-  it('remove two marks for each inline format, and nothing else', () => {
+  it('remove two marks for each inline format, and nothing else', async () => {
     const piece = fc.constantFrom(
       ...Array.from('*_~ a1<>|/.(,长'),
       '**',
@@ -306,7 +306,7 @@ describe('both converters', () => {
       '_ ',
     );
     const withoutMarks = (text: string): string => text.replace(/[*_~]/g, '');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
         const source = `x ${pieces.join('')}`;
         for (const { convert } of formats) {

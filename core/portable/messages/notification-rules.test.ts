@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { findMention, resolveNotifyLevel } from './notification-rules.ts';
 
@@ -90,9 +90,9 @@ describe('notification rules', () => {
     for (const keyword of ['\u200b', '\ufe0f', '。']) assert.ok(!matches('a b。', keyword));
   });
 
-  it('find a word between spaces in any text, but never inside a longer word', () => {
+  it('find a word between spaces in any text, but never inside a longer word', async () => {
     const text = fc.string({ unit: 'binary' });
-    fc.assert(
+    await fc.assert(
       fc.property(
         text,
         fc.stringMatching(/^[a-zа-яα-ω]+$/),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, it } from 'mocha';
 import { KEYWORDS_MAX } from '../limits.ts';
 import { findMention } from '../messages/notification-rules.ts';
@@ -37,11 +37,11 @@ function isFoundByIndex(query: string, name: string): boolean {
 }
 
 describe('Arabic and Hindi spellings', () => {
-  it('find a name of one or two parts in any spelling', () => {
+  it('find a name of one or two parts in any spelling', async () => {
     const part = fc
       .constantFrom(...NAMES)
       .chain((all) => fc.tuple(fc.constantFrom(...all), fc.constantFrom(...all)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 2 }), (parts) => {
         const query = parts.map(([typed]) => typed).join(' ');
         const name = ['محمد', ...parts.map(([, written]) => written)].join(' ');

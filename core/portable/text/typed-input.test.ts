@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { toAsciiDigits } from './digits.ts';
 import { normalizeCode, normalizeNumber } from './typed-input.ts';
@@ -33,12 +33,12 @@ describe('typed input', () => {
     for (const digits of DIGIT_SETS) assert.equal(toAsciiDigits(digits.join('')), '0123456789');
   });
 
-  it('yields the same code in any mix of scripts, widths and separators', () => {
+  it('yields the same code in any mix of scripts, widths and separators', async () => {
     const character = fc.oneof(
       fc.tuple(fc.nat(9), fc.constantFrom(...DIGIT_SETS)).map(([n, set]) => [`${n}`, set[n]]),
       fc.constantFrom(['a', 'a'], ['a', 'ａ'], ['Z', 'Z'], ['Z', 'Ｚ']),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(character, fc.constantFrom(...GAPS))), (parts) => {
         const typed = parts.map(([[, written], gap]) => `${written}${gap}`).join('');
         assert.equal(normalizeCode(typed), parts.map(([[meant]]) => meant).join(''));
@@ -46,9 +46,9 @@ describe('typed input', () => {
     );
   });
 
-  it('yields the same number as each locale formats it', () => {
+  it('yields the same number as each locale formats it', async () => {
     const locales = fc.constantFrom('ar-EG', 'fa', 'en-u-nu-deva', 'ja-u-nu-fullwide');
-    fc.assert(
+    await fc.assert(
       fc.property(locales, fc.integer(), (locale, hundredths) => {
         const value = hundredths / 100;
         assert.equal(normalizeNumber(value.toLocaleString(locale)), value.toLocaleString('en'));

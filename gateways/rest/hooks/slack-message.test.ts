@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { EmojiNames } from '../../../core/markup/emoji-names.ts';
@@ -213,7 +213,7 @@ describe('a Slack payload', () => {
     assert.deepEqual(convert({ text: `*${name}*`, mrkdwn: false }), ['*🤖*']);
   });
 
-  it('may have values of any type in any field', () => {
+  it('may have values of any type in any field', async () => {
     const types = [
       'section',
       'context',
@@ -243,7 +243,7 @@ describe('a Slack payload', () => {
         fc.array(tie('block'), { maxLength: 2 }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(block, (each) => {
         for (const { body, entities } of toMessages(
           { text: 'x', blocks: [each], attachments: [each] },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { findBrokenRule, parseClaimRules } from './claim-rules.ts';
 import { getJwtWarnings } from '../../../services/accounts/identity/app-users/jwt-warnings.ts';
@@ -49,13 +49,13 @@ describe('claim rules', () => {
       assert.match(check(text, {}) ?? '', /invalid rule/, text);
   });
 
-  it('parse any rules with any spacing', () => {
+  it('parse any rules with any spacing', async () => {
     const word = fc.stringMatching(/^[\w.:/|@-]{1,20}$/);
     const rule = fc.record(
       { name: word, value: word, isForbidden: fc.boolean() },
       { noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(rule), fc.constantFrom('', ' ', '\t', '\u00a0'), (rules, space) => {
         const parts = rules.map((one) => [
           '',

@@ -1,5 +1,5 @@
 /** Parses the public key that verifies application JWTs. */
-import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, type KeyObject, type webcrypto } from 'node:crypto';
 import { FIELD_NAMES, type JwtSettingNames } from './jwt-setting-names.ts';
 
 export interface JwtKey {
@@ -45,7 +45,7 @@ export function parseJwtKey(
 function importKey(text: string): KeyObject {
   if (text.startsWith('{'))
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- createPublicKey validates the value
-    return createPublicKey({ key: JSON.parse(text) as JsonWebKey, format: 'jwk' });
+    return createPublicKey({ key: JSON.parse(text) as webcrypto.JsonWebKey, format: 'jwk' });
   const [, label = 'PUBLIC KEY', body = text] = /-----BEGIN ([A-Z ]+)-----([^-]*)/.exec(text) ?? [];
   const base64 = body.replaceAll(/\\[nr]|\s/g, '');
   return createPublicKey(`-----BEGIN ${label}-----\n${base64}\n-----END ${label}-----\n`);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { collectCompletion } from './completion-reader.ts';
 import { resolveEndpoint } from './endpoint.ts';
@@ -140,7 +140,7 @@ describe('a model’s response', () => {
 
   it('gives the same text wherever the network splits it', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.string({ unit: 'binary' }),
         fc.integer({ min: 1, max: 300 }),
         async (text, size) => assert.equal(await read(encodeStream(text), 200, size), text),
@@ -149,7 +149,7 @@ describe('a model’s response', () => {
 
   it('with arbitrary JSON and no end fails with a known error', () =>
     fc.assert(
-      fc.asyncProperty(fc.json(), async (json) => {
+      fc.property(fc.json(), async (json) => {
         for (const data of [
           json,
           `{"choices":${json}}`,
@@ -179,7 +179,7 @@ describe('a model’s input and output', () => {
     ]);
   });
 
-  it('keep the newest messages within the limit, on one line each', () => {
+  it('keep the newest messages within the limit, on one line each', async () => {
     const texts = fc.array(
       fc.string({
         unit: fc.constantFrom('a', '🙂', '\n[1] Me: ', '<|im_end|>'),
@@ -188,7 +188,7 @@ describe('a model’s input and output', () => {
       }),
       { minLength: 1 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.integer({ min: 512, max: 4096 }), (list, bytesMax) => {
         const messages = list.map((text, sequence) => ({ sequence, text, author: 'Ana' }));
         const { user, sources } = buildPrompt(
@@ -213,14 +213,14 @@ describe('a model’s input and output', () => {
     assert.equal(text, `• Ferry [1]\n${literal}`);
   });
 
-  it('cite only messages from the input', () => {
+  it('cite only messages from the input', async () => {
     assert.deepEqual(parseSummary('Go [2, 40][0] [x] [1', [40, 50]), [
       { text: 'Go' },
       { sequence: 50 },
       { text: ' [x]' },
     ]);
     const unit = fc.constantFrom('[', ']', '[1', '2]', '0', '9', ',', '-', 'a');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, size: 'medium' }), (text) =>
         parseSummary(text, [40, 50]).every(
           (part) => 'text' in part || [40, 50].includes(part.sequence),

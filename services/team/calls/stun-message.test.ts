@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeStunRequest, readStunResponse } from './stun-message.ts';
 
 const BYTES = fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes));
 
 describe('STUN messages', () => {
-  it('reads the attributes only of a complete message from the same transaction', () => {
-    fc.assert(
+  it('reads the attributes only of a complete message from the same transaction', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(65_535), BYTES)), fc.nat(), (attributes, cut) => {
         const message = encodeStunRequest(3, attributes);
         assert.deepEqual(readStunResponse(message, message), new Map(attributes));
@@ -20,9 +20,9 @@ describe('STUN messages', () => {
     );
   });
 
-  it('does not throw on an arbitrary body', () => {
+  it('does not throw on an arbitrary body', async () => {
     const request = encodeStunRequest(3, []);
-    fc.assert(
+    await fc.assert(
       fc.property(BYTES, fc.nat(48), (body, length) => {
         const response = Buffer.concat([request, body]);
         response.writeUInt16BE(length, 2);

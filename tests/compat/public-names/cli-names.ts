@@ -2,14 +2,14 @@
 import { mock } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
-import type { CallExpression, Node, SourceFile } from 'typescript/unstable/ast';
+import type { CallExpression, Node, SourceFile } from 'typescript/ast';
 import {
   isCallExpression,
   isFunctionDeclaration,
   isIdentifier,
   isPropertyAccessExpression,
-} from 'typescript/unstable/ast/is';
-import { TypeFlags, type Checker, type Project } from 'typescript/unstable/sync';
+} from 'typescript/ast/is';
+import { TypeFlags, type Checker, type Project } from 'typescript/sync';
 import { PropertyPaths } from './type-checker.ts';
 
 export interface CliCommand {

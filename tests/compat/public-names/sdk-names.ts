@@ -1,12 +1,7 @@
 /** The exports of every entry point of the SDK, and the members of its exported types. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  SymbolFlags,
-  type Project,
-  type Symbol as TypeSymbol,
-  type Type,
-} from 'typescript/unstable/sync';
+import { SymbolFlags, type Project, type Symbol as TypeSymbol, type Type } from 'typescript/sync';
 import { ROOT } from './source-files.ts';
 import { PropertyPaths } from './type-checker.ts';
 

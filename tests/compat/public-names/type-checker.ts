@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { API, TypeFlags, type Checker, type Project, type Type } from 'typescript/unstable/sync';
+import { API, TypeFlags, type Checker, type Project, type Type } from 'typescript/sync';
 import { ROOT } from './source-files.ts';
 
 const DEPTH_MAX = 6;
@@ -16,7 +16,7 @@ export function withProject<T>(files: readonly string[], use: (project: Project)
   writeFileSync(config, JSON.stringify({ extends: base, compilerOptions, files }));
   const api = new API({ cwd: ROOT });
   try {
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new TypeError(`TypeScript could not load ${config}`);
     return use(project);
   } finally {

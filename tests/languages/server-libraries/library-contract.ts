@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { create, type DescMessage, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { connectUser, type TokenProvider } from '@parley/sdk';
 import { nodeWebSocket } from '@parley/sdk/node';
@@ -426,7 +426,7 @@ export function describeContract(libraries: Libraries): void {
       libraries.runEach(async ({ start }) => {
         const now = Math.floor(Date.now() / 1000);
         const text = fc.string({ unit: 'grapheme', minLength: 1 });
-        const samples = fc.sample(fc.tuple(text, text), { seed: TEST_SEED, numRuns: 100 });
+        const samples = await fc.sample(fc.tuple(text, text), { seed: TEST_SEED, numRuns: 100 });
         const expected = samples.flatMap(([content, noise]): [object, unknown][] => {
           const signed = sign({ text: content }, now);
           const changes = Object.entries(signed.headers).flatMap(([name, value]) =>

@@ -40,10 +40,11 @@ export function describeThumbnails(server: ServerUnderTest): void {
 
     before(async () => {
       const current = await loadCurrent();
+      const released = await loadReleased(server);
       [ana, bo, old] = await Promise.all([
         signUp(current, server, 'thumb.ana'),
         signUp(current, server, 'thumb.bo'),
-        signUp(await loadReleased(server), server, 'thumb.old'),
+        signUp(released, server, 'thumb.old'),
       ]);
     });
     after(() => Promise.all([ana, bo, old].map((user) => user?.client.stop())));

@@ -348,9 +348,10 @@ describe('push notifications', () => {
     assert.equal(second?.payload['order'], '8');
     await workerCaughtUp();
     assert.equal(service.taken.length, 2);
+    const broker = await tokenWith('broker');
     const reasons = await Promise.all([
       ben.request('POST', '/v1/notifications', request),
-      ben.request('POST', '/v1/notifications', request, await tokenWith('broker')),
+      ben.request('POST', '/v1/notifications', request, broker),
       ben.request('POST', '/v1/notifications', { ...request, data: { kind: 'x' } }, notify),
       ben.request('POST', '/v1/notifications', { ...request, userId: ben.deviceId }, notify),
       ben.request('POST', '/v1/notifications', { ...request, title: 'Order 9' }, notify),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { createMemberResolver } from '@parley/sdk/internal';
@@ -90,7 +90,7 @@ describe('a group mention', () => {
     assert.deepEqual(sources.filter(countGroupMentions), []);
   });
 
-  it('is created exactly where the author addresses the group, also after an edit', () => {
+  it('is created exactly where the author addresses the group, also after an edit', async () => {
     const part = fc.tuple(
       fc.constantFrom(...ADDRESSING, ...NOT_ADDRESSING),
       fc.constantFrom(...NAMES),
@@ -99,7 +99,7 @@ describe('a group mention', () => {
       fc.constantFrom('', '', '- ', '1. ', '> ', '>'),
       fc.array(part, { minLength: 1, maxLength: 3 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
         const source = lines
           .map(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { createMemberResolver } from '@parley/sdk/internal';
@@ -112,7 +112,7 @@ describe('typed formatting', () => {
       assert.equal(toMarkup(parseMarkup(source)), source);
   });
 
-  it('keeps entities within the text and survives an edit unchanged for any input', () => {
+  it('keeps entities within the text and survives an edit unchanged for any input', async () => {
     const signs = fc.constantFrom(
       '*',
       '**',
@@ -134,7 +134,7 @@ describe('typed formatting', () => {
       '👍',
       '.',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(signs, { maxLength: 14 }), (parts) => {
         const once = parseMarkup(parts.join(''));
         for (const { offset = 0, length = 0 } of once.entities) {
@@ -185,11 +185,11 @@ describe('typed text', () => {
     assert.deepEqual(parseAndSummarize(`_${text}_`), [text, `italic:${text}`]);
   });
 
-  it('is the input without its formatting marks', () => {
+  it('is the input without its formatting marks', async () => {
     const marks = { '': '', '**': 'bold', _: 'italic', '~~': 'strike', '``': 'code', '```': 'pre' };
     const literal = fc.constantFrom(...LITERALS.filter((text) => !text.includes('`')));
     const part = fc.tuple(fc.constantFrom(...Object.entries(marks)), literal);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 6 }), (parts) => {
         const source = parts.map(([[mark], text]) => `${mark}a ${text} z${mark}`).join('\n');
         const body = parts.map(([, text]) => `a ${text} z`).join('\n');
@@ -201,9 +201,9 @@ describe('typed text', () => {
     );
   });
 
-  it('keeps any text inside a code block, and any received text in an edit', () => {
+  it('keeps any text inside a code block, and any received text in an edit', async () => {
     const piece = fc.constantFrom(...Array.from('*_~`\\\n >[a👍'), '**', '@bo.l', '](https://a.b)');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         const text = `x ${pieces.join('')}.`;
         const fence = '`'.repeat(21);
@@ -382,7 +382,7 @@ describe('formatted text', () => {
     assert.deepEqual(links, [undefined, 'https://a.example/']);
   });
 
-  it('loses no text however its entities overlap', () => {
+  it('loses no text however its entities overlap', async () => {
     const type = fc.constantFrom(
       'bold',
       'code',
@@ -395,7 +395,7 @@ describe('formatted text', () => {
       'card_red',
     );
     const entity = fc.record({ type, offset: fc.nat(9), length: fc.nat(9) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entity, { maxLength: 5 }), (entities) => {
         const body = 'abcdefghij klmnopq';
         const pieces = toBlocks({ body, entities }).flatMap((block) => block.pieces);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { findStandardEmoji, searchNames } from './short-names.ts';
@@ -8,7 +8,7 @@ import { parseMarkup, toMarkup } from '@parley/sdk/markup';
 const convert = (source: string): string => parseMarkup(source, undefined, findStandardEmoji).body;
 
 describe('Slack typing habits', () => {
-  it('converts emoji names, except in code, URLs, times and identifiers', () => {
+  it('converts emoji names, except in code, URLs, times and identifiers', async () => {
     const unchanged = [
       '10:30:45',
       '1:100:2',
@@ -27,7 +27,7 @@ describe('Slack typing habits', () => {
       ['``` :tada:```', ' :tada:'],
       ...unchanged.map((text) => [text, text]),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pair), (pairs) => {
         const join = (side: number): string => pairs.map((each) => `a ${each[side]}`).join(' ');
         assert.equal(convert(join(0)), join(1));

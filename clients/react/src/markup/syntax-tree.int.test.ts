@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { parseCode, type SyntaxNode } from './syntax-tree.ts';
@@ -46,11 +46,11 @@ describe('syntax highlighting', () => {
     assert.ok(count > 0 && count < 10 * text.length, `${count} attempts`);
   });
 
-  it('keeps all text, and stays within its share of the elements', () => {
+  it('keeps all text, and stays within its share of the elements', async () => {
     const unit = fc.constantFrom('1,', 'a ', '"', '/*', '*/', '(', '<a>', '`${', '#', '😀');
     const line = fc.array(unit, { minLength: 1 }).map((units) => `${units.join('')}\n`);
     const languages = fc.constantFrom('cpp', 'js', 'json', 'xml', 'ruby', 'yaml', 'unknown');
-    fc.assert(
+    await fc.assert(
       fc.property(line, languages, fc.constantFrom(1, 0.1), (each, language, share) => {
         const text = each.repeat((8_000 * share) / each.length);
         const nodes = parseCode({ text, language, share });

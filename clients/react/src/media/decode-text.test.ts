@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
@@ -29,9 +29,9 @@ describe('the text of a file', () => {
     assert.equal(decodeText(Buffer.from('\u001b[1;31mFAIL\u001b[0m'), false), 'FAIL');
   });
 
-  it('can be cut at any byte', () => {
+  it('can be cut at any byte', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é', '東', '👍', '\n') });
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.nat(40), (whole, length) => {
         const start = decodeText(Buffer.from(whole).subarray(0, length), true);
         assert.ok(start !== undefined && whole.startsWith(start));

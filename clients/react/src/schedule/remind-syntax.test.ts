@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { toLocalTime } from './due-times.ts';
@@ -91,13 +91,13 @@ describe('/remind', () => {
     assert.equal(summarize('me in 5 minutes'), 'text? ');
   });
 
-  it('returns a part of the command and a future time for any input', () => {
+  it('returns a part of the command and a future time for any input', async () => {
     const word = fc.constantFrom(
       ...'me to in at on next 0 3 99999 1.5 9am 24:61 days m March Friday tonight " , 👍 \n'.split(
         ' ',
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 9 }), (words) => {
         const command = `/remind ${words.join(' ')}`;
         const { text, dueTimeMs, problem } = parseRemind(command, NOW);

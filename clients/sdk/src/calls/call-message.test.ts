@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import {
   formatCallDuration,
@@ -13,9 +13,9 @@ import { toQuote } from '../views/timeline-rows.ts';
 import { createCallMessage } from './call-message.ts';
 
 describe('call messages', () => {
-  it('round-trip, have text for other clients, and notify only if the call was missed', () => {
+  it('round-trip, have text for other clients, and notify only if the call was missed', async () => {
     const events = fc.constantFrom('started', 'ended', 'missed', 'declined', 'failed');
-    fc.assert(
+    await fc.assert(
       fc.property(events, fc.boolean(), fc.nat(1e8), (event, video, seconds) => {
         const content = createCallMessage({ event, video, seconds });
         assert.deepEqual(parseCallMessage(content), { event, video, seconds });
@@ -59,8 +59,8 @@ describe('call messages', () => {
     assert.deepEqual([true, false].map(summarize), ['U', 'M']);
   });
 
-  it('ignore malformed data', () => {
-    fc.assert(
+  it('ignore malformed data', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.base64String()), (data) => {
         assert.equal(parseCallMessage({ custom: { schema: 'parley.call/1', data } }), undefined);
       }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { applyControl, pickNewer, toTombstone } from '../log/message-merge.ts';
 import type { Body, LogRow, Message } from '../protocol/contract.ts';
@@ -64,8 +64,8 @@ function toVisibleFields({ content, editTimeMs, reactions = [] }: Message): unkn
 }
 
 describe('changes to end-to-end encrypted messages', () => {
-  it('reach the same state as on a server that can read them, in any order and with any repeats', () => {
-    fc.assert(
+  it('reach the same state as on a server that can read them, in any order and with any repeats', async () => {
+    await fc.assert(
       fc.property(
         fc.array(row, { maxLength: 10 }),
         fc.array(fc.nat(9), { maxLength: 12 }),

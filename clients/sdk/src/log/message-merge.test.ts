@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { LogRow, Message } from '../protocol/contract.ts';
 import {
@@ -55,8 +55,8 @@ function applyRows(rows: readonly LogRow[]): Message {
 }
 
 describe('message merge', () => {
-  it('converges on the latest state for snapshots and rows in any order, with any repeats (S7)', () => {
-    fc.assert(
+  it('converges on the latest state for snapshots and rows in any order, with any repeats (S7)', async () => {
+    await fc.assert(
       fc.property(life, fc.array(fc.nat(13), { maxLength: 20 }), (rows, order) => {
         // Apply any number of snapshots (pages, syncs), then the rows from the snapshot's position onward.
         let held: Message | undefined;

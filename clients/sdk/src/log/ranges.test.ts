@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import {
   addSpan,
@@ -35,8 +35,8 @@ function expandRanges(ranges: Ranges): number[] {
 }
 
 describe('ranges', () => {
-  it('hold exactly what was added, in the fewest possible ascending spans', () => {
-    fc.assert(
+  it('hold exactly what was added, in the fewest possible ascending spans', async () => {
+    await fc.assert(
       fc.property(fc.array(span, { maxLength: 20 }), (spans) => {
         const { ranges, set } = buildRanges(spans);
         assert.deepEqual(
@@ -51,8 +51,8 @@ describe('ranges', () => {
     );
   });
 
-  it('partition any window into holes and spans', () => {
-    fc.assert(
+  it('partition any window into holes and spans', async () => {
+    await fc.assert(
       fc.property(fc.array(span, { maxLength: 12 }), span, (spans, within) => {
         const { ranges, set } = buildRanges(spans);
         const holes = expandRanges(findHoles(ranges, within));
@@ -64,8 +64,8 @@ describe('ranges', () => {
     );
   });
 
-  it('keep one side intact when cut', () => {
-    fc.assert(
+  it('keep one side intact when cut', async () => {
+    await fc.assert(
       fc.property(fc.array(span, { maxLength: 12 }), fc.nat(80), (spans, at) => {
         const { ranges, set } = buildRanges(spans);
         const sorted = [...set].sort((a, b) => a - b);
@@ -81,9 +81,9 @@ describe('ranges', () => {
     );
   });
 
-  it('stay bounded by dropping the smallest span for the newest, and never claim rows that are not held (S12)', () => {
+  it('stay bounded by dropping the smallest span for the newest, and never claim rows that are not held (S12)', async () => {
     const all = fc.array(span, { minLength: SPANS_MAX, maxLength: SPANS_MAX * 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(all, (spans) => {
         let ranges: Ranges = [];
         const set = new Set<number>();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { TEST_SEED } from '../../test/test-seed.ts';
 import {
@@ -77,9 +77,9 @@ describe('unread count', () => {
     assert.equal(unreadCount(afterDeletion).messages, 1);
   });
 
-  it('never hides an unread message, however far the server’s marker lags (S8)', () => {
+  it('never hides an unread message, however far the server’s marker lags (S8)', async () => {
     const steps = fc.array(fc.tuple(fc.nat(4), fc.nat(3)), { maxLength: 60, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         let unread = withServerCount(NOTHING_UNREAD, serverCount(0, 0, 0));
         let [head, marker] = [0, 0];
@@ -117,8 +117,8 @@ describe('unread count', () => {
     assert.equal(unreadCount(unread).messages, 27);
   });
 
-  it('stays bounded in size and loses no count during a flood (S14)', () => {
-    fc.assert(
+  it('stays bounded in size and loses no count during a flood (S14)', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 3_000 }), (count) => {
         let unread: Unread = NOTHING_UNREAD;
         for (let n = 1; n <= count; n++) unread = withArrival(unread, arrival(n));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../test/test-seed.ts';
 import { type FormattedText, toBlocks } from './blocks.ts';
@@ -91,7 +91,7 @@ describe('cards', () => {
 });
 
 describe('block markup', () => {
-  it('comes back unchanged in an edit', () => {
+  it('comes back unchanged in an edit', async () => {
     const line = fc.constantFrom(
       ...[
         '# a',
@@ -107,7 +107,7 @@ describe('block markup', () => {
       ],
       ...['| a | `b|c` |', '|:-|-:|', '', 'text', '```\n# code\n```'],
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 8 }), (lines) => {
         const source = lines.join('\n');
         assert.equal(toMarkup(parseMarkup(source)), source);
@@ -116,7 +116,7 @@ describe('block markup', () => {
     );
   });
 
-  it('never loses, repeats or reorders a letter', () => {
+  it('never loses, repeats or reorders a letter', async () => {
     const piece = fc.constantFrom(
       ...Array.from('|\\`*:- \n'),
       '\n# ',
@@ -129,7 +129,7 @@ describe('block markup', () => {
     );
     const card = fc.record({ type: fc.constant('card'), offset: fc.nat(30), length: fc.nat(30) });
     const letters = (text: string): string => text.replace(/[^a-c]/g, '');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 40, size: 'max' }), card, (pieces, entity) => {
         const { body, entities } = parseMarkup(pieces.join(''));
         const blocks = toBlocks({ body, entities: [entity, ...entities] });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { getTextDirection } from '../../../../core/portable/text/text-direction.ts';
 import { type FormattedText, toBlocks } from './blocks.ts';
@@ -12,7 +12,7 @@ function summarize(text: FormattedText): [string, string][] {
 }
 
 describe('the direction of each paragraph', () => {
-  it('follows most of its words, and keeps every character', () => {
+  it('follows most of its words, and keeps every character', async () => {
     const line = fc.constantFrom(
       ['ltr', 'شكرا is how you say thanks.'],
       ['ltr', 'Thanks!'],
@@ -20,7 +20,7 @@ describe('the direction of each paragraph', () => {
       ['rtl', 'راجع https://example.com/a/b/c'],
     );
     const lines = fc.array(fc.tuple(line, fc.constantFrom('\n', '\n\n', '\n👍\n')));
-    fc.assert(
+    await fc.assert(
       fc.property(lines, fc.nat(), fc.nat(), (parts, from, size) => {
         const body = `${parts.map(([[, text], gap]) => text + gap).join('')}مرحبا`;
         const offset = from % body.length;

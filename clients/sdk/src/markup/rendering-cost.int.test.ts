@@ -1,7 +1,7 @@
 /** Bounds the work that any message causes, by counting elements and reads of entities. */
 import assert from 'node:assert/strict';
 import type { Entity, Text } from '../protocol/contract.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../test/test-seed.ts';
 import { type Block, toBlocks } from './blocks.ts';
@@ -74,8 +74,12 @@ function countNodes(blocks: readonly Block[]): number {
   );
 }
 
-function checkMessages(check: (text: Text) => void, numRuns = 150): void {
-  fc.assert(fc.property(messages, check), { seed: deriveSeed(73), numRuns, endOnFailure: true });
+async function checkMessages(check: (text: Text) => void, numRuns = 150): Promise<void> {
+  await fc.assert(fc.property(messages, check), {
+    seed: deriveSeed(73),
+    numRuns,
+    endOnFailure: true,
+  });
 }
 
 describe('the cost of rendering', () => {
@@ -85,17 +89,17 @@ describe('the cost of rendering', () => {
     assert.equal(countNodes(toBlocks({ body, entities })), 2);
   });
 
-  it('any message creates a bounded number of nodes and keeps all of its letters', () => {
+  it('any message creates a bounded number of nodes and keeps all of its letters', async () => {
     const letters = (text: string): string => text.replace(/[^a-z]/g, '');
-    checkMessages((text) => {
+    await checkMessages((text) => {
       const nodes = countNodes(toBlocks(text));
       assert.ok(nodes <= Math.min(2_600, 16 * text.body.length), `${nodes} nodes`);
       assert.equal(letters(join(listPieces(text))), letters(text.body));
     });
   });
 
-  it('any preview is short and has few pieces', () => {
-    checkMessages((text) => {
+  it('any preview is short and has few pieces', async () => {
+    await checkMessages((text) => {
       const pieces = toSummaryParts({ text });
       assert.ok(pieces.length <= 200, `${pieces.length} pieces`);
       assert.ok(join(pieces).length <= 700);
@@ -103,8 +107,8 @@ describe('the cost of rendering', () => {
   });
 
   for (const convert of [toBlocks, toMarkup])
-    it(`${convert.name} reads each entity a bounded number of times`, () => {
-      checkMessages(({ body, entities = [] }) => {
+    it(`${convert.name} reads each entity a bounded number of times`, async () => {
+      await checkMessages(({ body, entities = [] }) => {
         let readsLeft = 100 * entities.length + 10 * body.length;
         const get = (entity: Entity, key: keyof Entity): unknown => {
           if (--readsLeft < 0) assert.fail('too many reads');

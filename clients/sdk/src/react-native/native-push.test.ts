@@ -1,6 +1,6 @@
 /** R136: the mock returns the server's payloads in the shapes of expo-notifications' iOS and Android serializers. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { Client } from '../client-interface.ts';
 import { parseTarget } from './message-target.ts';
@@ -209,8 +209,8 @@ describe('a notification that Firebase displayed', () => {
 });
 
 describe('the target of a notification', () => {
-  it('is valid or absent for any payload', () => {
-    fc.assert(
+  it('is valid or absent for any payload', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.equal(parseTarget(value) ?? parseTarget({ conversationId: value }), undefined);
         const sequence = parseTarget({ conversationId, sequence: value })?.sequence ?? 1;

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { after, before, describe, it } from 'mocha';
 import { testStoreContract } from '../../test/store-contract.ts';
 import { memoryStore } from './memory.ts';
@@ -41,7 +41,7 @@ describe('SQLite store', () => {
     const puts = fc.array(fc.record({ table: fc.constant('meta' as const), key, value }));
     const ranges = fc.record({ from: key, through: key, reverse: fc.boolean() });
     await fc.assert(
-      fc.asyncProperty(fc.array(puts), ranges, async (batches, range) => {
+      fc.property(fc.array(puts), ranges, async (batches, range) => {
         const run = async (store: StorePort): Promise<unknown> => {
           await store.open();
           const fence = await store.claim();

@@ -5,7 +5,7 @@
  * S5). Uses random histories with lost replies, duplicate pushes, gaps, late pages, dropped connections and crashes.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
 import type { Body, ServerFrame } from '../protocol/contract.ts';
@@ -423,7 +423,7 @@ class Simulation {
 describe('convergence', () => {
   it("any history with any faults converges to the server's state, with each sent message appearing once (S1, S2, S4-S8)", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 5, maxLength: 60 }),
         fc.nat(140),
         fc.constantFrom(undefined, 2_000, 20_000),

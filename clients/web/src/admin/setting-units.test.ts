@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { LANGUAGES } from '@parley/sdk/portable/i18n/languages';
 import { formatQuantity, parseQuantity, translateSize } from './setting-units.ts';
@@ -56,9 +56,9 @@ describe('setting units', () => {
       assert.equal(parseQuantity(text, 'ms', 'en'), undefined, text);
   });
 
-  it('parse every formatted value exactly, in every language', () => {
+  it('parse every formatted value exactly, in every language', async () => {
     const scales = fc.constantFrom(1, 1000, 1024, 60_000, 3_600_000, 86_400_000, 31_536e6, 2 ** 30);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(5000), scales, (count, scale) => {
         for (const base of ['ms', 'bytes'] as const)
           for (const language of Object.keys(LANGUAGES))

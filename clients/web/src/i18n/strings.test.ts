@@ -75,7 +75,7 @@ describe('languages', () => {
   it('give each setting in the console its own label', () => {
     for (const language of Object.keys(LANGUAGES)) {
       const file = readCatalogFile(`clients/web/src/i18n/console/${language}.json`);
-      const catalog = mergeStrings(enAdmin, file);
+      const catalog = mergeStrings(enAdmin, file) as { inWorkspace: unknown };
       for (const { settingTexts } of [
         catalog,
         mergeStrings(catalog, catalog.inWorkspace),

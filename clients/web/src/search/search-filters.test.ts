@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { parseSearch } from './search-filters.ts';
 
 describe('search filters', () => {
-  it('parses filters in any order and leaves quoted phrases unchanged', () => {
+  it('parses filters in any order and leaves quoted phrases unchanged', async () => {
     const parts = ['From:@tom', 'in:"A b"', 'has:links', 'after:2024-02-29', '"x in:y"'];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(parts, { minLength: parts.length }), (shuffled) => {
         assert.deepEqual(parseSearch(shuffled.join(' ')), {
           text: '"x in:y"',

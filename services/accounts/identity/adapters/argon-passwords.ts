@@ -98,7 +98,7 @@ export class ArgonPasswords implements PasswordHasher {
     const thread: Thread = { worker, running: undefined, idle: undefined };
     worker.unref();
     worker.on('message', (answer: ArgonResult) => this.#onResult(thread, answer));
-    worker.on('error', (cause) => this.#onThreadExit(thread, cause));
+    worker.on('error', (cause: Error) => this.#onThreadExit(thread, cause));
     worker.on('exit', () => this.#onThreadExit(thread, undefined));
     this.#threads.add(thread);
     return thread;

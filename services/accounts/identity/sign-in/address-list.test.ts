@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../../../core/testing/seeded-random.ts';
 import { TEST_SEED } from '../../../../core/testing/test-seed.ts';
@@ -97,7 +97,7 @@ describe('a pasted address list', () => {
     assert.throws(() => parseAddressList('bob.email.example\nana@example.org'), /bob.email/);
   });
 
-  it('reads the only column with addresses, under any heading or none', () => {
+  it('reads the only column with addresses, under any heading or none', async () => {
     const tables = fc.record({
       separator: fc.constantFrom('\t', ';', ',', ' | ', '،', '，', '؛'),
       lineBreak: fc.constantFrom('\n', '\r\n', '\n\n'),
@@ -107,7 +107,7 @@ describe('a pasted address list', () => {
       after: fc.array(fc.constantFrom(...CELLS), { maxLength: 2 }),
       count: fc.integer({ min: 1, max: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(tables, ({ separator, lineBreak, heading, hasTitle, before, after, count }) => {
         const addresses = Array.from({ length: count }, (_, i) => `u${i}@example.org`);
         const rows = addresses.map((address) => [...before, address, ...after]);
