@@ -30,7 +30,11 @@ describe('the routine runner', () => {
         { rateLimits: 'on', requestRate: 1, frameRate: 1, frameBurst: 1 },
         time,
       ),
-      identity: { recordButtonPress: async () => void recorded++ },
+      identity: {
+        recordButtonPress: async () => {
+          recorded++;
+        },
+      },
     } as unknown as ConstructorParameters<typeof RoutineRunner>[0]);
     const press = (userId: string): Promise<unknown> =>
       new Promise((done) => runner.run(pressButton(userId as UserId), done));

@@ -232,7 +232,10 @@ class SearchFixture {
   }
 
   #answer(request: RoutineRequest): unknown {
-    if (request.ask === 'search-turn') return void this.turns++;
+    if (request.ask === 'search-turn') {
+      this.turns++;
+      return;
+    }
     if (request.ask === 'app-users') return [];
     if (request.ask === 'search')
       return { parts: this.#findParts(request.wanted), tail: this.#findTail() };

@@ -12,11 +12,24 @@ function createFrozenCluster(count: number) {
   const time = new VirtualTime();
   const calls = { queries: 0, broadcasts: 0, lookups: 0 };
   const gateways = new UserGateways({
-    stores: { count, shardCount: 1, getLeader: () => 0, query: () => void calls.queries++ },
+    stores: {
+      count,
+      shardCount: 1,
+      getLeader: () => 0,
+      query: () => {
+        calls.queries++;
+      },
+    },
     membership: { nodes: Array.from({ length: count }, (_, i) => i + 1) },
     nodes: {
-      broadcastHint: () => new Promise(() => void calls.broadcasts++),
-      getLiveConnections: () => new Promise(() => void calls.lookups++),
+      broadcastHint: () =>
+        new Promise(() => {
+          calls.broadcasts++;
+        }),
+      getLiveConnections: () =>
+        new Promise(() => {
+          calls.lookups++;
+        }),
     },
     clock: time,
     timers: time,

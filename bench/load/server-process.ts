@@ -109,7 +109,9 @@ export async function startServer(
       return (await runJsonCommand<{ readonly text: string }>(made)).text;
     },
     runJsonCommand,
-    shutDown: async () => void (await server.stop()),
+    shutDown: async () => {
+      await server.stop();
+    },
     stop: () => server.remove(),
   };
 }

@@ -77,7 +77,10 @@ describe('the work in a large cluster (R191)', () => {
         announceIdleGateway(ours, () => assert.fail());
       }
       await time.advance(1200);
-      for (const link of store.gateways.links) link.confirmJoins = () => void visits++;
+      for (const link of store.gateways.links)
+        link.confirmJoins = () => {
+          visits++;
+        };
       visits = 0;
       await time.advance(1000);
       return visits;

@@ -103,7 +103,9 @@ class Devices {
         client.markDelivered(conversation, sequence);
         setTimeout(() => client.markRead(conversation, sequence), READ_AFTER_MS);
       },
-      closed: () => void this.failures++,
+      closed: () => {
+        this.failures++;
+      },
     });
     this.#clients[i] = client;
     await client.connect({ url, webSocketUrls: [webSocketUrl] }, this.#users[i] as Account, {

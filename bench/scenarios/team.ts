@@ -186,7 +186,10 @@ class Team {
         if (!this.#unpushed.has(user)) this.#unpushed.set(user, sentMs);
     const text = { body: generateText(MESSAGE_BYTES), entities };
     client.send(to, encode({ message: { text, threadRoot: root?.sequence ?? 0 } }), (outcome) => {
-      if (outcome !== 'commit') return void this.#counts.refused++;
+      if (outcome !== 'commit') {
+        this.#counts.refused++;
+        return;
+      }
       this.#counts.lost += to === groupId ? ONLINE - 1 : 1;
       if (this.#isMeasured(sentMs)) this.sends++;
       this.#record('ack', sentMs);

@@ -201,7 +201,11 @@ describe('the link router', () => {
     });
     router.dial(PEER, (_via, events) => {
       ({ onData } = events);
-      return { close: () => void closes++ };
+      return {
+        close: () => {
+          closes++;
+        },
+      };
     });
     time.advanceSync(10_000);
     assert.equal(closes, 0);

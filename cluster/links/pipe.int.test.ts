@@ -31,7 +31,13 @@ describe('a pipe between two Links', () => {
         writer.flush();
         for (let i = 0; i < TURNS; i++) await turn();
       }
-      receiver.listen({ onSlab: () => void received++, onWritable: nothing, closed: nothing });
+      receiver.listen({
+        onSlab: () => {
+          received++;
+        },
+        onWritable: nothing,
+        closed: nothing,
+      });
       await writable;
       await waitFor(() => received >= sent);
       assert.ok(sender.isWritable);

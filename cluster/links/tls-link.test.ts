@@ -40,7 +40,9 @@ async function connect(
   };
   const [near, far] = duplexPair({ objectMode: true });
   const events = {
-    onSlab: (slab: Slab) => void (slab.isEmpty || state.received.push(slab)),
+    onSlab: (slab: Slab) => {
+      if (!slab.isEmpty) state.received.push(slab);
+    },
     onWritable: ignore,
     closed: () => (state.isClosed = true),
   };

@@ -32,7 +32,9 @@ describe('the epoch fence', () => {
       },
       timers: time,
       log: { ...NOOP_LOGGER, warn: record, error: record },
-      shutDown: () => void exits++,
+      shutDown: () => {
+        exits++;
+      },
     });
   }
 

@@ -115,7 +115,9 @@ describe('a node’s view of the cluster members', () => {
     const config: Partial<Config> = { nodeId: 4, nodeAddress: 'd:1', roles: ['gateway'] };
     const membership = start(config, {
       callBroker: async (_, change) => encodeClusterMap((map = change ? apply(map, change) : map)),
-      onRemoved: () => void stops++,
+      onRemoved: () => {
+        stops++;
+      },
     });
     await membership.join(true);
     assert.equal(map.members.at(-1)?.address, 'd:1');

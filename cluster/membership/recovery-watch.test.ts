@@ -34,7 +34,9 @@ describe('a broker node', () => {
       },
       timers: time,
       log: { ...NOOP_LOGGER, error: (message) => void errors.push(message) },
-      shutDown: () => void ends++,
+      shutDown: () => {
+        ends++;
+      },
     });
   });
 

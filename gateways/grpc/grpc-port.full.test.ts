@@ -299,7 +299,16 @@ describe('the gRPC port', () => {
     getScopes = () =>
       new Promise((resolve) => void lookups.push(() => resolve(['broker', 'act_as'])));
     let opened = 0;
-    await start([{ descriptor: BrokerService, handlers: { Publish: () => void opened++ } }]);
+    await start([
+      {
+        descriptor: BrokerService,
+        handlers: {
+          Publish: () => {
+            opened++;
+          },
+        },
+      },
+    ]);
     const session = connect(baseUrl);
     const path = `/${BrokerService.typeName}/Publish`;
     const canceled = openCall(session, path);

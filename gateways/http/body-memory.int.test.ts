@@ -37,7 +37,9 @@ describe('the memory for request bodies', () => {
     let running = 0;
     async function* readBody(): AsyncIterable<Uint8Array> {
       yield Buffer.from('--cut');
-      await new Promise(() => void running++);
+      await new Promise(() => {
+        running++;
+      });
     }
     const headers = { 'content-type': 'multipart/form-data; boundary=cut', 'content-length': '9' };
     const closed = new AbortController();

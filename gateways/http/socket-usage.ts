@@ -17,8 +17,12 @@ export class SocketUsage {
   readonly #uses = new Map<EventEmitter, Use>();
   #openCount = 0;
   #webSocketCount = 0;
-  readonly #onClose = (): void => void this.#openCount--;
-  readonly #onWebSocketClose = (): void => void this.#webSocketCount--;
+  readonly #onClose = (): void => {
+    this.#openCount--;
+  };
+  readonly #onWebSocketClose = (): void => {
+    this.#webSocketCount--;
+  };
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock;

@@ -428,7 +428,9 @@ describe('gateway', () => {
     await waitFor(() => begun.length > 16 && gateway.runner.runningCount === 0);
     // The gateway reports its delay on each tick of the timer wheel.
     let turns = 0;
-    gateway.quality.recordLoopDelay = () => void turns++;
+    gateway.quality.recordLoopDelay = () => {
+      turns++;
+    };
     const passing = async (ms: number): Promise<void> => {
       monotonicMs += ms;
       turns = 0;

@@ -159,7 +159,10 @@ describe('a gateway with a backlog of connections', () => {
     running = runGateway({ rateLimits: 'off' }, clock);
     const { identity, gateway } = running;
     let calls = 0;
-    identity.call = () => new Promise(() => void calls++);
+    identity.call = () =>
+      new Promise(() => {
+        calls++;
+      });
     const admission = createGatewayAdmission(running);
     const unary = new UnaryCalls(gateway.runner, gateway.surroundings);
     const errors: ParleyError[] = [];

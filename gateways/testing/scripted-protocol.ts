@@ -76,7 +76,9 @@ export class ScriptedProtocol {
     isRequired: () => false,
     drawAudit: () => true,
     mayHaveForgotten: () => false,
-    checkAll: () => void this.checks.generation++,
+    checkAll: () => {
+      this.checks.generation++;
+    },
   };
   connectionCount: number = 1;
   nowMs: number = 1000;

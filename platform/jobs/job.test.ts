@@ -50,7 +50,10 @@ describe('a job', () => {
   ] as const)
     it(`retries ${delayMs} ms after an outage if its backoff can reach ${retryMsMax} ms`, async () => {
       let [isDown, doneMs] = [true, 0];
-      const run = async () => void (isDown ? assert.fail() : (doneMs = time.monotonicMs()));
+      const run = async () => {
+        if (isDown) assert.fail();
+        else doneMs = time.monotonicMs();
+      };
       job = new Job({
         name: 'retrying',
         table: 'users',

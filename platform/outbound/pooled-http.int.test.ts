@@ -59,8 +59,10 @@ describe('the pooled HTTP client', () => {
   it('repeats a request on a new connection when all kept connections are stale', async () => {
     await Promise.all([post(), post(), post()]);
     const stale = new Set(sockets);
-    respond = ({ socket }, response) =>
-      void (stale.has(socket) ? socket.resetAndDestroy() : response.end('ok'));
+    respond = ({ socket }, response) => {
+      if (stale.has(socket)) socket.resetAndDestroy();
+      else response.end('ok');
+    };
     assert.equal((await post('/again')).body, 'ok');
     assert.deepEqual(paths.slice(3), ['/again', '/again']);
   });
@@ -115,7 +117,10 @@ describe('the pooled HTTP client', () => {
 
   it('keeps 128 origins, and lets an evicted origin finish its request', async () => {
     const held: ServerResponse[] = [];
-    respond = ({ url }, response) => void (url === '/slow' ? held.push(response) : response.end());
+    respond = ({ url }, response) => {
+      if (url === '/slow') held.push(response);
+      else response.end();
+    };
     const slow = post('/slow');
     const response = await waitFor(() => held[0]);
     for (let i = 0; i < 130; i++) await post('/', `host${i}.test`);

@@ -84,10 +84,11 @@ describe('requests to user-supplied hosts', () => {
   it('connect to the new host’s address after a redirect to another host', async () => {
     const { answer, dialed } = await sendRequest(
       { url: 'http://site.example/', redirectsMax: 1 },
-      (request, response) =>
-        void (request.headers.host === 'site.example'
-          ? response.writeHead(301, { location: '//other.example/b' }).end()
-          : response.end('there')),
+      (request, response) => {
+        if (request.headers.host === 'site.example')
+          response.writeHead(301, { location: '//other.example/b' }).end();
+        else response.end('there');
+      },
     );
     assert.equal(answer.body.toString(), 'there');
     assert.deepEqual(dialed, ['93.184.216.34', '93.184.216.35']);

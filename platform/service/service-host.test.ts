@@ -46,7 +46,9 @@ describe('ServiceHost', () => {
       throws: describeService(() => assert.fail('broken')),
       rejects: describeService(() => Promise.reject(new Error('broken'))),
       hangs: describeService(() => new Promise(() => undefined)),
-      works: describeService(() => void stops++),
+      works: describeService(() => {
+        stops++;
+      }),
     });
     host.start();
     await host.stop();
@@ -61,7 +63,13 @@ describe('ServiceHost', () => {
   it('follows a feature only between startup and shutdown', async () => {
     let stops = 0;
     const { host, features } = await connect({
-      push: { ...describeService(() => void stops++), feature: 'push', disabledMessage: 'off' },
+      push: {
+        ...describeService(() => {
+          stops++;
+        }),
+        feature: 'push',
+        disabledMessage: 'off',
+      },
     });
     const switchTo = (isOn: boolean): Promise<void> => {
       features[isOn ? 'add' : 'delete']('push');

@@ -26,7 +26,12 @@ describe('the limit on calls to a drive', () => {
   it('holds across threads, fails calls during a hang, and cleans up after the recovery', async () => {
     const { time, blocked, block, one, other } = createDrive();
     let [discarded, closed] = [0, 0];
-    const options = { probe: block, discard: () => void discarded++ };
+    const options = {
+      probe: block,
+      discard: () => {
+        discarded++;
+      },
+    };
     const calls = [one, other, one, other].map((thread) =>
       assert.rejects(thread.run(block, options), HUNG),
     );

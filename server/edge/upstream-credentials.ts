@@ -24,7 +24,7 @@ export function createUpstreamCredentials(url: string, config: Config): ChannelC
 function readAuthorities(file: string): string {
   const pem = readPemFile(file, 'PARLEY_EDGE_TLS_CA_FILE');
   try {
-    void new X509Certificate(pem);
+    new X509Certificate(pem);
     return pem;
   } catch (cause) {
     const message = `PARLEY_EDGE_TLS_CA_FILE: ${file} contains no certificate; use the CA's certificate in PEM format`;

@@ -24,8 +24,9 @@ export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
     await Promise.allSettled(results);
     return Promise.all(results);
   };
-  const toAll = async (call: (thread: NodeGateway) => Promise<void>): Promise<void> =>
-    void (await gather(call));
+  const toAll = async (call: (thread: NodeGateway) => Promise<void>): Promise<void> => {
+    await gather(call);
+  };
   let edges = 0;
   return {
     start: () => toAll((thread) => thread.start()),

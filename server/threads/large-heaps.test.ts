@@ -48,7 +48,12 @@ describe('the watch for large heaps', () => {
 
   it('asks a blocked thread only once, and keeps watching the others', async () => {
     let asked = 0;
-    const blocked = { getHeapStatistics: () => new Promise<never>(() => void asked++) };
+    const blocked = {
+      getHeapStatistics: () =>
+        new Promise<never>(() => {
+          asked++;
+        }),
+    };
     const exited = { getHeapStatistics: () => Promise.reject(new Error('not running')) };
     const reported = await poll(repeat(LARGE_HEAP_BYTES, STEADY_POLLS), blocked, exited);
     assert.deepEqual([reported, asked], [[STEADY_POLLS], 1]);

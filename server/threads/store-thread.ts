@@ -6,7 +6,7 @@ import { StoreHost, type StoreThreadOptions } from './store-host.ts';
 
 // The options come from the main thread, which is the worker's only caller.
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-void new StoreHost(workerData as StoreThreadOptions, (node) => {
+new StoreHost(workerData as StoreThreadOptions, (node) => {
   throw new ParleyError('SHARD_UNAVAILABLE', `a standalone store cannot reach node ${node}`);
 });
 // Node only saves a thread's compile cache when the thread exits on its own, but this thread gets terminated.

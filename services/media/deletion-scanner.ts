@@ -122,7 +122,9 @@ export class DeletionScanner {
       const page = await broker.journal
         .readState(toRaw(id), { through: SEQUENCE_MAX - 1, changesThrough })
         // An unreadable conversation must not block its shard. Each file's own check retries and reports the error.
-        .catch(async () => void (await database.query(SCHEDULE, [id, SEQUENCE_MAX, [], 0])));
+        .catch(async () => {
+          await database.query(SCHEDULE, [id, SEQUENCE_MAX, [], 0]);
+        });
       turn.recordProgress();
       if (page === undefined) return;
       const deleted = page.messages.filter((each) => each.deleted).map((each) => each.sequence);

@@ -269,7 +269,9 @@ describe('consuming events in Node', () => {
       const limits = { concurrency: 4, maxAttempts: 20 };
       const done = new Set<string>();
       const violations: string[] = [];
-      const check = (isValid: boolean, text: string) => void (isValid || violations.push(text));
+      const check = (isValid: boolean, text: string) => {
+        if (!isValid) violations.push(text);
+      };
       topic.getSlowModeMs = () => (pick(8) === 0 ? 40_000 : 0);
       topic.onCommit = () => {
         for (const eventId of questions.slice(0, topic.committed))

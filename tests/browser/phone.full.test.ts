@@ -110,7 +110,9 @@ describe('the web client on a phone', () => {
     await page.locator('.row .text').last().click({ button: 'right' });
     await page.locator('[data-does=pin]').click();
     await page.locator('.pins').waitFor();
-    await page.evaluate(async () => void (await navigator.serviceWorker.ready));
+    await page.evaluate(async () => {
+      await navigator.serviceWorker.ready;
+    });
     await waitFor(
       () =>
         page.evaluate(async () => (await (await caches.open('parley-photos')).keys()).length === 2),

@@ -56,7 +56,10 @@ export class Operator {
     args: readonly string[],
     isDone?: () => Promise<boolean>,
   ): Promise<void> {
-    if (!this.#random) return void (await node.run(...args));
+    if (!this.#random) {
+      await node.run(...args);
+      return;
+    }
     const [{ code }] = await Promise.all([this.#runAndKill(node, args), this.crashNode()]);
     if (code !== 0) await waitForSuccess(async () => (await isDone?.()) || node.run(...args), WAIT);
   }

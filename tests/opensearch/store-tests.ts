@@ -15,11 +15,9 @@ export function testStore(engine: EngineUnderTest): void {
   const create = (): IndexedConversation =>
     new IndexedConversation({ store, encode: packHashes, refresh: () => store.refresh() });
   before(async () => {
-    store = new OpenSearchStore(
-      engine.createClient(),
-      'parley-store-1',
-      async () => void epochChanges++,
-    );
+    store = new OpenSearchStore(engine.createClient(), 'parley-store-1', async () => {
+      epochChanges++;
+    });
     await store.create({ shards: 2, replicas: 2 });
     await store.create({ shards: 2, replicas: 2 });
   });

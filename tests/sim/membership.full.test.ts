@@ -26,7 +26,9 @@ async function waitUntil({ time }: Simulation, what: string, isDone: () => boole
 }
 
 function change(world: Simulation, at: VirtualNode, wanted: MapChange): Promise<void> {
-  return world.advanceUntilDone(async () => void (await at.newestStore?.changeClusterMap(wanted)));
+  return world.advanceUntilDone(async () => {
+    await at.newestStore?.changeClusterMap(wanted);
+  });
 }
 
 describe('a founding node that was down while the other founders were replaced', () => {

@@ -99,9 +99,9 @@ describe('quiet Links', () => {
     const countClocks = async (): Promise<number> => ((await advance(8000))['clock'] ?? 0) / 8;
     assert.equal(await countClocks(), 5 * 4);
 
-    await world.advanceUntilDone(
-      async () => void (await store.changeClusterMap({ kind: 'add', ...sixth.listing })),
-    );
+    await world.advanceUntilDone(async () => {
+      await store.changeClusterMap({ kind: 'add', ...sixth.listing });
+    });
     sixth.voters = cluster.wanted = cluster.nodes.map(({ replica }) => replica);
     sixth.replaceDisk();
     sixth.start();
@@ -115,9 +115,9 @@ describe('quiet Links', () => {
     cluster.network.dial({ scope: sixth.scope, node: sixth, role: 'gateway', getMembers }, 6);
     assert.equal((await advance(1500))['clusterMap'], 1);
 
-    await world.advanceUntilDone(
-      async () => void (await store.changeClusterMap({ kind: 'remove', id: 6 })),
-    );
+    await world.advanceUntilDone(async () => {
+      await store.changeClusterMap({ kind: 'remove', id: 6 });
+    });
     cluster.wanted = cluster.wanted.slice(0, 5);
     await settle();
     world.faults.crash('kill', FOREVER_MS, sixth);

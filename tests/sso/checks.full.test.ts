@@ -67,7 +67,9 @@ describe('checks with the identity provider', () => {
       provider: createProvider(more),
       accounts: node.identity.providerAccounts,
       stores: fresh.stores,
-      syncGroups: async () => void syncs++,
+      syncGroups: async () => {
+        syncs++;
+      },
       config: { oidcCheckIntervalMs: 5, oidcSessionTtlMs: limitMs },
       areNodesUpgraded: async () => isUpgraded,
       ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER },

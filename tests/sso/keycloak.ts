@@ -104,7 +104,10 @@ export class Keycloak implements TestProvider {
     if ((await find()) === undefined)
       await this.#call('POST /staff/users', { username, credentials });
     const path = `/staff/users/${await find()}`;
-    if (employee === undefined) return void (await this.#call(`DELETE ${path}`));
+    if (employee === undefined) {
+      await this.#call(`DELETE ${path}`);
+      return;
+    }
     const { name, email, groups = [], isDisabled, isUnverified } = employee;
     const [firstName, lastName] = name.split(' ');
     await this.#call(`PUT ${path}`, {

@@ -298,7 +298,11 @@ describe('snapshots of logs on an engine', () => {
     for (let cutAt = 3; cutAt < 12; cutAt += 2) {
       const { medium } = cluster.node(1);
       batches = 0;
-      medium.faults = { beforeWrite: () => void (++batches === cutAt && assert.fail('no power')) };
+      medium.faults = {
+        beforeWrite: () => {
+          if (++batches === cutAt) assert.fail('no power');
+        },
+      };
       await site.until(() => batches >= cutAt || site.on.leader !== 0);
       medium.faults = {};
       cluster.kill(1);

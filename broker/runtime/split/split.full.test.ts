@@ -131,7 +131,12 @@ describe('splitting a shard', () => {
     };
     const submit = async (commands: readonly Uint8Array[]): Promise<void> => {
       let left = commands.length;
-      const responder = { onCommit: () => void left--, refused: () => undefined };
+      const responder = {
+        onCommit: () => {
+          left--;
+        },
+        refused: () => undefined,
+      };
       for (const command of commands) getLeader(commandKey(command)).submit(command, responder, 1);
       await cluster.until(() => left === 0);
     };

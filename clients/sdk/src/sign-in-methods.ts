@@ -73,10 +73,14 @@ export function signInWays(auth: AuthRequester): SignInWays {
       const { ticket } = (await send('PUT', '/v1/auth/email', o)) as { readonly ticket?: string };
       return ticket || undefined;
     },
-    confirmEmail: async (o) => void (await send('POST', '/v1/auth/email:confirm', o)),
+    confirmEmail: async (o) => {
+      await send('POST', '/v1/auth/email:confirm', o);
+    },
     beginFactor: async (o) => (await send('POST', '/v1/auth/factors', o)) as NewFactor,
     addFactor: async (o) => getRecoveryCodes(await send('POST', '/v1/auth/factors:add', o)),
-    removeFactor: async (o) => void (await send('POST', '/v1/auth/factors:remove', o)),
+    removeFactor: async (o) => {
+      await send('POST', '/v1/auth/factors:remove', o);
+    },
     newRecoveryCodes: async (o) =>
       getRecoveryCodes(await send('POST', '/v1/auth/recovery-codes', o)),
   };

@@ -284,7 +284,9 @@ export class E2eeDevice {
     return {
       nowMs: () => this.parts.server.nowMs + this.clockErrorMs,
       monotonicMs: () => this.monotonicMs,
-      keepStorage: () => void this.storageRequests++,
+      keepStorage: () => {
+        this.storageRequests++;
+      },
       after: (ms, fn) => {
         let isWanted = ms < LONG_MS;
         if (isWanted) void this.#turn().then(() => (isWanted ? fn() : undefined));

@@ -317,7 +317,10 @@ export class E2eeSimulation {
 
   async #removeDevice(user: SimulatedUser, device: E2eeDevice): Promise<void> {
     const other = user.devices.find((each) => each !== device);
-    if (other === undefined) return void (await this.#newDevice(user));
+    if (other === undefined) {
+      await this.#newDevice(user);
+      return;
+    }
     user.devices.splice(user.devices.indexOf(device), 1);
     this.#outcome.removed++;
     const stolen = device.clone();

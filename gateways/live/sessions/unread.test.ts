@@ -41,7 +41,12 @@ describe('unread data for clients without a WebSocket', () => {
   it('closes the stream of an ended session when its client stops reading', async () => {
     start();
     let cuts = 0;
-    const reader: ResponseReader = { ...createReader(), abort: () => void cuts++ };
+    const reader: ResponseReader = {
+      ...createReader(),
+      abort: () => {
+        cuts++;
+      },
+    };
     const frames = (await sessions.stream(HELLO, peer(), reader))[Symbol.asyncIterator]();
     await frames.next();
     running.gateway.revoke(ann.user, ann.session);

@@ -52,7 +52,9 @@ class Fixture {
     },
     clock: this.clock,
     timers: this.clock,
-    onPollSuccess: () => void this.polls++,
+    onPollSuccess: () => {
+      this.polls++;
+    },
     tokenTtlMs: 600_000,
     rejectSessions: async (ended) => {
       this.#fail('gateway');

@@ -29,7 +29,9 @@ class Fixture {
         const isNew = (one: { updateTimeMs: number }): boolean => one.updateTimeMs > timeMs;
         return { contacts: this.contacts.filter(isNew), profiles: this.profiles.filter(isNew) };
       },
-      reconcileContacts: () => Promise.resolve(void this.settled++),
+      reconcileContacts: async () => {
+        this.settled++;
+      },
     }),
     readHorizon: () => Promise.resolve(0),
     broker: () => ({

@@ -138,7 +138,9 @@ export class ImportServer {
             isNameTaken: createNameCheck(access),
           })
         : admin,
-      prepare: async () => void (await (isDryRun ? previewAccess : narrowAccess)(access)),
+      prepare: async () => {
+        await (isDryRun ? previewAccess : narrowAccess)(access);
+      },
     });
     const onFiles = options.isJob === true && !isDryRun ? () => undefined : undefined;
     await this.#settle(importer.run(onFiles)).finally(() => history.spool.close());

@@ -169,7 +169,9 @@ describe('the message index', () => {
     const texts: object[] = [];
     const { take, meanwhile } = createFixture(texts, 40);
     let reads = 0;
-    meanwhile.reading = () => void reads++;
+    meanwhile.reading = () => {
+      reads++;
+    };
     for (let sequence = 1; sequence <= 70; sequence++) {
       texts.push(createMessage(sequence, 'word '.repeat(500)));
       await take();

@@ -186,7 +186,9 @@ class FileCopier {
       return store.readMarker().then(
         // The S3 library does not retry an interrupted download.
         () => this.#readPart(file, number, true),
-        () => void this.#outages++,
+        (): undefined => {
+          this.#outages++;
+        },
       );
     }
     this.#outages = 0;

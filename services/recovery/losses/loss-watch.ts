@@ -95,8 +95,9 @@ export class LossWatch {
       isShared: true,
     });
     // The health checks report a store that cannot be checked.
-    const check = async (): Promise<void> =>
-      void (await this.#checkStores(this.#deps.membership.nodes, true));
+    const check = async (): Promise<void> => {
+      await this.#checkStores(this.#deps.membership.nodes, true);
+    };
     this.#repairJob = this.#createRepairJob(probe);
     this.#jobs = [
       this.#repairJob,

@@ -37,7 +37,12 @@ describe('JWT exchanges with daily token rotation', () => {
         users: identity.appUsers,
         store: stores.appUsers,
         sessions: { revoke: () => assert.fail() },
-        audit: { recordSignUp: () => undefined, recordTokenExchange: () => void audited++ },
+        audit: {
+          recordSignUp: () => undefined,
+          recordTokenExchange: () => {
+            audited++;
+          },
+        },
       },
       { token: await signAppJwt('ana', { iat, exp: iat + 60 }), device, application: '' },
       CLIENT_ORIGIN,

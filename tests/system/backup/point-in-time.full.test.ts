@@ -119,7 +119,9 @@ describe('point-in-time recovery over a surviving database', () => {
     await gateway.connect();
     await gateway.query(`set application_name = 'parley'`);
     const restore = cli.run(['restore', cli.place]);
-    const poll = async (): Promise<undefined> => void (await gateway.query('select pg_sleep(0.1)'));
+    const poll = async (): Promise<undefined> => {
+      await gateway.query('select pg_sleep(0.1)');
+    };
     let result;
     while (result === undefined) result = await Promise.race([restore, poll()]);
     await gateway.end();

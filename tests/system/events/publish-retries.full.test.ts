@@ -95,7 +95,10 @@ describe('retries of broker.v1.Publish', () => {
       const { clientMessageId } = open[answered++]?.send ?? assert.fail('one answer too many');
       if (commit !== undefined) commits.set(clientMessageId, commit);
       else assert.match(getReasonRule(error?.info.reason ?? 'INVARIANT').retry, /^(wait|backoff)$/);
-      if (cut !== undefined && answered === ANSWERS_PER_STREAM) return void (await cut(stream));
+      if (cut !== undefined && answered === ANSWERS_PER_STREAM) {
+        await cut(stream);
+        return;
+      }
     }
     assert.equal(cut, undefined, 'the stream ended before it was cut');
   }

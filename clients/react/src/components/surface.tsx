@@ -41,10 +41,9 @@ export function Surface({ size, className, style, children }: SurfaceProps): Rea
   const { connection, theme, stringsKey } = useChatState();
   const { client } = connection;
   const [root, setRoot] = useState<HTMLElement>();
-  const attach = useCallback(
-    (node: HTMLElement | null) => void (node && setRoot(openRoot(node))),
-    [],
-  );
+  const attach = useCallback((node: HTMLElement | null) => {
+    if (node) setRoot(openRoot(node));
+  }, []);
   const Tag = size === 'inline' ? 'span' : 'div';
   return (
     <Tag ref={attach} className={className} style={style} data-parley={size}>

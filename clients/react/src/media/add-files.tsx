@@ -49,7 +49,9 @@ function useDroppedFiles(staged: StagedFiles | undefined, isThread: boolean): vo
       e.preventDefault();
       root.dataset['drop'] = '';
     };
-    const end = (): void => void delete root.dataset['drop'];
+    const end = (): void => {
+      delete root.dataset['drop'];
+    };
     const drop = (e: DragEvent): void => {
       end();
       if (!hasFiles(e)) return;

@@ -134,7 +134,10 @@ export class ForwardSecrecy {
     const keyNumber = account.keyNumber + (isExposed ? 2 : 1);
     const version = await renewal.writeClaim({ ...claim, keyNumber, timeMs: client.host.nowMs() });
     // An approval that started since the first check may not have seen the claim.
-    if (await this.#waitsForLink()) return void (await renewal.writeClaim({ ...claim, version }));
+    if (await this.#waitsForLink()) {
+      await renewal.writeClaim({ ...claim, version });
+      return;
+    }
     // Each check retries the rotation's commits.
     if (isExposed) await rotateKeys(this.#options, 'always').catch(() => undefined);
     await renewal.renew(keyNumber, account.rotatedKeyNumber);

@@ -20,7 +20,9 @@ export function indexedDbFiles(name: string): FileShelf {
     });
   };
   return {
-    put: async (key, files) => void (await run((database) => database.put(TABLE, files, key))),
+    put: async (key, files) => {
+      await run((database) => database.put(TABLE, files, key));
+    },
     get: (key) => run<StoredFile[] | undefined>((database) => database.get(TABLE, key)),
     remove: (key) => run((database) => database.delete(TABLE, key)),
     clear: () => run((database) => database.clear(TABLE)),

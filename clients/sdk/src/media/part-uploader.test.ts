@@ -51,7 +51,9 @@ class Link {
     const timer = { dueMs: this.#nowMs + ms, fn };
     this.#timers.add(timer);
     const tick = setImmediate(() => this.#runNext());
-    return () => void (this.#timers.delete(timer) && clearImmediate(tick));
+    return () => {
+      if (this.#timers.delete(timer)) clearImmediate(tick);
+    };
   }
 
   #runNext(): void {

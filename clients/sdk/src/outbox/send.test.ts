@@ -20,7 +20,9 @@ describe('sending', () => {
     const chat = client.direct(BO);
     await fixture.advance(100);
     const events: string[] = [];
-    fixture.server.onRequest = ({ send }) => void (send && events.push('transmitted'));
+    fixture.server.onRequest = ({ send }) => {
+      if (send) events.push('transmitted');
+    };
     const writeOwn = store.writeOwn.bind(store);
     let finishWrite = (): void => undefined;
     store.writeOwn = async (puts, fence) => {

@@ -102,8 +102,10 @@ export class FileFolder {
 
   /** Like `copy`, for a file that may be in memory. */
   async save(blob: ReadableFile, path: string): Promise<void> {
-    if (blob instanceof DiskBlob)
-      return void (await this.copy(blob.folder.getUri(blob.path), path));
+    if (blob instanceof DiskBlob) {
+      await this.copy(blob.folder.getUri(blob.path), path);
+      return;
+    }
     let offset = 0;
     do {
       const chunk = await blob.slice(offset, offset + COPY_CHUNK_BYTES).arrayBuffer();

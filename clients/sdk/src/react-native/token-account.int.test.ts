@@ -51,7 +51,9 @@ function createPhone(): {
     dismiss: ignore,
     setBadge: ignore,
     setUnsentReminder: ignore,
-    unregister: async () => void phone.unregistrations++,
+    unregister: async () => {
+      phone.unregistrations++;
+    },
   });
   const options = {
     url: 'http://parley.invalid',

@@ -41,7 +41,9 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     push: (event) => {
       this.#lastPush = this.#push(event).catch(() => event.is === 'page' && event.done(false));
     },
-    waitForQueue: async () => void (await this.#lastPush),
+    waitForQueue: async () => {
+      await this.#lastPush;
+    },
   };
   /** The leader sends the change to the server when it receives the write. */
   readonly settings: LeaderProxy['settings'] = {

@@ -39,7 +39,9 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
   running?.abort();
   running = new AbortController();
   const { signal } = running;
-  const show = (upload: Upload | undefined): void => void (signal.aborted || publish(upload));
+  const show = (upload: Upload | undefined): void => {
+    if (!signal.aborted) publish(upload);
+  };
   const uploader = new PartUploader({ url: location.href, host: HOST }, putPart);
   let sentBytes = 0;
   const retry = async <T>(call: () => Promise<T>): Promise<T> => {

@@ -256,7 +256,10 @@ export class AppUsers {
   /** `device` is the application's name for the device or Parley's ID for it. An empty name selects all devices. */
   async revokeSessions(userId: UserId, device: string): Promise<void> {
     const { stores, sessions } = this.#options;
-    if (device === '') return void (await sessions.revoke({ userId }));
+    if (device === '') {
+      await sessions.revoke({ userId });
+      return;
+    }
     for (const sessionId of await stores.appUsers.listDeviceSessions(userId, device))
       await sessions.revoke({ userId, sessionId });
     if (decodeId('dev', device) === undefined) return;
