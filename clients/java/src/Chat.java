@@ -14,14 +14,14 @@ public class Chat {
         .keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(3, TimeUnit.SECONDS).build();
     var auth = AuthServiceGrpc.newBlockingStub(channel).withWaitForReady();
     var tokens = auth.signUp(SignUpRequest.newBuilder().setUsername(args[1]).setPassword(args[2]).build()).getTokens();
-    System.out.println("signed in as " + tokens.getUserId());
+    IO.println("signed in as " + tokens.getUserId());
     if (args.length > 4) {
       var signed = new Metadata();
       signed.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + tokens.getAccessToken());
       var send = SendRequest.newBuilder().setTo(args[3]);
       send.getBodyBuilder().getMessageBuilder().getTextBuilder().setBody(args[4]);
       var messages = MessagesServiceGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(signed));
-      System.out.println("sent with sequence " + messages.send(send.build()).getSequence());
+      IO.println("sent with sequence " + messages.send(send.build()).getSequence());
     }
     var resume = Resume.newBuilder();
     var read = new HashMap<String, ConversationCursor>();
@@ -32,7 +32,7 @@ public class Chat {
       try {
         for (var frame = live.read(); frame != null; frame = live.read()) {
           for (var item : frame.getRows().getItemsList()) {
-            for (var row : item.getRowsList()) System.out.println(row.getSenderUserId() + ": " + row.getBody().getMessage().getText().getBody());
+            for (var row : item.getRowsList()) IO.println(row.getSenderUserId() + ": " + row.getBody().getMessage().getText().getBody());
             var cursor = ConversationCursor.newBuilder().setConversationId(item.getConversationId());
             read.put(item.getConversationId(), cursor.setEpoch(item.getEpoch()).setSequence(item.getHead()).build());
           }
