@@ -37,6 +37,27 @@ jobs:
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
+      - uses: actions/setup-python@v6
+        if: ${{ matrix.part == 'full' }}
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-go@v6
+        if: ${{ matrix.part == 'full' }}
+        with:
+          go-version-file: clients/go/go.mod
+          cache: false
+      - uses: actions/setup-java@v5
+        if: ${{ matrix.part == 'full' }}
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install GCC and Maven
+        if: ${{ matrix.part == 'full' }}
+        run: |
+          cd "$RUNNER_TEMP"
+          bin/micromamba create -y -q -c conda-forge -p "$PWD/gcc" gcc=16
+          mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory="$PWD"
+          ln -s "$PWD/gcc/bin/gcc" "$PWD"/apache-maven-*/bin/mvn bin/
       # Installs without sudo, because root has its own npm cache.
       - run: sh tools/node.sh tools/setup.mjs --dev
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.

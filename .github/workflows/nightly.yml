@@ -36,6 +36,23 @@ jobs:
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: clients/go/go.mod
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install GCC and Maven
+        run: |
+          cd "$RUNNER_TEMP"
+          bin/micromamba create -y -q -c conda-forge -p "$PWD/gcc" gcc=16
+          mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory="$PWD"
+          ln -s "$PWD/gcc/bin/gcc" "$PWD"/apache-maven-*/bin/mvn bin/
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
       - name: Run the tests
         # Shorter than the job's limit, so that the results are still uploaded.

@@ -27,6 +27,9 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - run: npm run package -- npm libraries wheels helm sbom --to release
       - run: .ci/smoke/npm release/parley-[0-9]*.tgz
       - uses: actions/upload-artifact@v6
@@ -139,6 +142,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
+      # React Native's Gradle plugin requires a Java 17 toolchain.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

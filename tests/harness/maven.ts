@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const CACHE = fileURLToPath(new URL('../../.parley/maven', import.meta.url));
-const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1';
+const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0';
 
 export interface MavenArtifact {
   /** `group:artifact:version[:type[:classifier]]` */
@@ -19,8 +19,8 @@ export interface MavenArtifact {
 
 /** The classes and resources of Android 15 (API 35). */
 export const ANDROID_ALL: MavenArtifact = {
-  coordinates: 'org.robolectric:android-all:15-robolectric-13954326',
-  sha256: 'e17105f6c432357e6bb278a527f8e848d01fc56ccee01be77725bea23d871990',
+  coordinates: 'org.robolectric:android-all:15-robolectric-14663667-2',
+  sha256: '34ffc4b2ab328bb255d5e4752a20d50f815a739dbe4340b6819057b2f56cc132',
 };
 
 /** Returns the path of one file, without its dependencies. */

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findJdk21, HERMES_OPENSSL } from '../../tools/test/requirements.ts';
+import { HERMES_OPENSSL } from '../../tools/test/requirements.ts';
 import { APP } from '../browser/mobile/app-build.ts';
 import { ANDROID_ALL, fetchArtifact } from '../harness/maven.ts';
 
@@ -43,7 +43,7 @@ export interface Host {
 }
 
 export async function buildHost(): Promise<Host> {
-  const jdk = findJdk21() ?? '';
+  const jdk = await findJavaHome();
   const android = await fetchArtifact(ANDROID_ALL);
   const folder = join(CACHE, hashInputs());
   if (!fs.existsSync(join(folder, 'host'))) {
@@ -65,6 +65,11 @@ export async function buildHost(): Promise<Host> {
     ],
     env: { LD_LIBRARY_PATH: `${folder}:${jdk}/lib/server` },
   };
+}
+
+async function findJavaHome(): Promise<string> {
+  const { stderr } = await promisify(execFile)('java', ['-XshowSettings:properties', '-version']);
+  return /java\.home = (.+)/.exec(stderr)![1]!;
 }
 
 function hashInputs(): string {
@@ -97,7 +102,8 @@ async function buildLibc(folder: string): Promise<void> {
     forwarded.map((name) => `FORWARD(${name})\n`).join(''),
   );
   fs.writeFileSync(join(folder, 'versions'), 'LIBC { *; }; LIBC_N { __write_chk; };');
-  const flags = '-w -fno-builtin -fPIC -shared -nostartfiles -I. -Wl,--version-script=versions';
+  const flags =
+    '-std=c23 -w -fno-builtin -fPIC -shared -nostartfiles -I. -Wl,--version-script=versions';
   await run(folder, 'clang-19', ...flags.split(' '), source, '-o', 'libc.so');
   // The symbols of these libraries are in libc.so or in the program.
   for (const name of ['android', 'dl', 'jsi', 'log', 'm'])
@@ -127,6 +133,7 @@ async function buildProgram(folder: string, jdk: string): Promise<void> {
   await run(
     folder,
     'clang++-19',
+    // React Native and its modules are built as C++20 in the app.
     ...'-c -w -std=c++20 -stdlib=libc++ -DNDEBUG -include older-libcxx.h'.split(' '),
     ...headers.map((path) => `-I${path}`),
     ...['nitro.cpp', `${JSI}/jsi/jsi.cpp`, ...findFiles(SOURCES, '*.cpp')],

@@ -1,4 +1,4 @@
-// @requires hermes jdk-21 maven
+// @requires hermes jdk maven
 // @lock mobile-app
 /** R136: runs the app's Android release bundle in its own Hermes, with its native cryptography, against a real server. */
 import assert from 'node:assert/strict';

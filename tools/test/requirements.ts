@@ -9,7 +9,6 @@ import type { TestFile } from './test-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
-const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
 const GATE_SCOPE = ['cc', 'chromium', 'curl', 'namespaces', 'openssl', 'python'];
 
 export const HERMES_OPENSSL: string = join(ROOT, '.parley/openssl');
@@ -41,7 +40,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   },
   buildah: createProgramRequirement('buildah --version', 'apt-get install buildah'),
   caddy: createProgramRequirement('caddy version', 'apt-get install caddy'),
-  cc: { isMet: () => COMPILERS.some(existsSync), fix: 'apt-get install gcc libc6-dev' },
+  cc: createVersionRequirement('GCC', '16', 'gcc -dumpfullversion'),
   chromium: { isMet: () => CHROMIUM.some(existsSync), fix: 'apt-get install chromium' },
   coturn: createProgramRequirement('turnserver --version', 'apt-get install coturn'),
   curl: createProgramRequirement('curl --version', 'apt-get install curl'),
@@ -76,17 +75,13 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     isMet: () => findJava17() !== undefined,
     fix: 'apt-get install openjdk-17-jre-headless, or set JAVA_HOME to Java 17',
   },
-  'jdk-21': {
-    isMet: () => findJdk21() !== undefined,
-    fix: 'run source .ci/install-tools, or set JAVA_HOME to JDK 21 or later',
-  },
-  jdk: createProgramRequirement('javac --version', 'apt-get install default-jdk-headless'),
+  jdk: createVersionRequirement('JDK', '25', 'javac --version'),
   k6: createProgramRequirement('k6 version', 'install k6 from conda-forge'),
   linux: { isMet: () => process.platform === 'linux', fix: 'use Linux' },
   lsof: createProgramRequirement('lsof -v', 'apt-get install lsof'),
   ps: createProgramRequirement('ps -A', 'apt-get install procps'),
   llama: createProgramRequirement('llama-server --version', 'install llama.cpp from conda-forge'),
-  maven: createProgramRequirement('mvn --version', 'apt-get install maven'),
+  maven: createVersionRequirement('Maven', '3.10', 'mvn --batch-mode --version'),
   minio: createProgramRequirement('minio --version', 'install minio-server from conda-forge'),
   'mls-vectors': {
     isMet: () => existsSync(process.env['MLS_VECTORS'] ?? ''),
@@ -111,10 +106,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   postfix: createProgramRequirement('postconf -d mail_version', 'apt-get install postfix'),
   prometheus: createProgramRequirement('prometheus --version', 'apt-get install prometheus'),
   promtool: createProgramRequirement('promtool --version', 'apt-get install prometheus'),
-  python: {
-    isMet: () => spawnSync('python3', ['-c', 'import ensurepip, venv']).status === 0,
-    fix: 'apt-get install python3-venv',
-  },
+  python: createVersionRequirement('Python', '3.15', 'python3 --version'),
   redis: createProgramRequirement('redis-server --version', 'apt-get install redis-server'),
   root: { isMet: () => process.getuid?.() === 0, fix: 'run as root' },
   seaweedfs: createProgramRequirement('weed version', 'install seaweedfs from conda-forge'),
@@ -182,14 +174,6 @@ export function findJava17(): string | undefined {
   );
 }
 
-/** Returns the home folder of JDK 21 or later, which Android's classes need. */
-export function findJdk21(): string | undefined {
-  return [join(ROOT, '.parley/jdk/lib/jvm'), ...listJavaHomes()].find((home) => {
-    const { stdout } = spawnSync(join(home, 'bin/javac'), ['--version'], { encoding: 'utf8' });
-    return Number(/^javac (\d+)/.exec(stdout)?.[1]) >= 21;
-  });
-}
-
 function listJavaHomes(): string[] {
   const folder = '/usr/lib/jvm';
   const installed = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
@@ -198,6 +182,20 @@ function listJavaHomes(): string[] {
 
 function createProgramRequirement(command: string, fix: string): Requirement {
   return { isMet: () => succeeds(command), fix };
+}
+
+/** Requires `minimum` or later. The first number that `command` prints is the installed version. */
+function createVersionRequirement(program: string, minimum: string, command: string): Requirement {
+  const [name = '', ...args] = command.split(' ');
+  return {
+    isMet() {
+      const version = /\d[\d.]*/.exec(
+        spawnSync(name, args, { encoding: 'utf8' }).stdout ?? '',
+      )?.[0];
+      return version !== undefined && version.localeCompare(minimum, 'en', { numeric: true }) >= 0;
+    },
+    fix: `install ${program} ${minimum} or later, and put it first on the PATH`,
+  };
 }
 
 function succeeds(command: string): boolean {

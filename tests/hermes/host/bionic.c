@@ -9,7 +9,7 @@ static void *glibc(const char *name) {
   return address ? address : dlsym(dlopen("libm.so.6", RTLD_NOW), name);
 }
 
-#define CALL(type, name, ...) ((type(*)())glibc(name))(__VA_ARGS__)
+#define CALL(type, name, ...) ((type(*)(...))glibc(name))(__VA_ARGS__)
 #define FORWARD_AS(name, target)                                                          \
   __attribute__((used)) static void *address_##name;                                      \
   __attribute__((constructor)) static void find_##name() { address_##name = glibc(#target); } \

@@ -9,6 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
+import { REQUIREMENTS } from '../../../tools/test/requirements.ts';
 import { ClusterProcess } from '../../harness/cluster-process.ts';
 import { listNodeIds } from '../../../core/testing/wide-node-ids.ts';
 import { injectFault, waitForCatchUp } from '../../cluster/cluster-faults.ts';
@@ -16,7 +17,7 @@ import { LargeClusterServers } from '../../cluster/large-cluster-servers.ts';
 import { MachineFaults } from '../../cluster/machine-faults.ts';
 import { hasEmptyNetwork, canCreateNetworks } from '../../cluster/machine-network.ts';
 import { Machines } from '../../cluster/machines.ts';
-import { buildInterposer, findCompiler } from '../power/power-cut.ts';
+import { buildInterposer } from '../power/power-cut.ts';
 import {
   cutPower,
   NEMESIS_ENV,
@@ -173,7 +174,7 @@ async function main(options: Options): Promise<void> {
 
 async function runClusterNemesis(options: Options): Promise<void> {
   const { nodes, seed, minutes } = options;
-  const hasMachines = findCompiler() !== undefined && canCreateNetworks();
+  const hasMachines = REQUIREMENTS['cc']!.isMet() && canCreateNetworks();
   if (hasMachines && !hasEmptyNetwork()) {
     // A Node process cannot switch network namespaces, so restart the run in a new namespace.
     const again = spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' });
@@ -182,12 +183,11 @@ async function runClusterNemesis(options: Options): Promise<void> {
   }
   if (!hasMachines && nodes !== 3)
     throw new TypeError(
-      `--nodes ${nodes} needs root, ip and a C compiler: install them, or use --nodes 3`,
+      `--nodes ${nodes} needs root, ip and GCC 16: install them, or use --nodes 3`,
     );
   if (!hasMachines && (options.wide === true || options.large === true))
-    throw new TypeError('--wide and --large need root, ip and a C compiler: install them');
-  if (!hasMachines)
-    print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
+    throw new TypeError('--wide and --large need root, ip and GCC 16: install them');
+  if (!hasMachines) print('Skipped partitions and power cuts: they need root, ip and GCC 16.');
   const signal =
     minutes === undefined ? undefined : AbortSignal.timeout(Math.round(minutes * 60_000));
   const result = await (hasMachines ? runMachineFaults : runClusterFaults)(options, signal);

@@ -20,9 +20,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FDS 65536
-#define KIND_WRITE 1
-#define KIND_SYNC 2
+constexpr int FDS = 65536;
+constexpr uint32_t KIND_WRITE = 1;
+constexpr uint32_t KIND_SYNC = 2;
 
 struct record {
   uint32_t magic;
@@ -42,7 +42,7 @@ static pid_t journal_pid;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 // Caches each descriptor's inode and whether it is under the root. Refreshed when the inode changes.
-static struct { uint64_t ino; char watched; char known; } fds[FDS];
+static struct { uint64_t ino; bool watched; bool known; } fds[FDS];
 
 static uint64_t now_ns(void) {
   struct timespec t;
@@ -68,7 +68,7 @@ static int watched(int fd, struct stat *st) {
   path[n] = 0;
   fds[fd].watched = strncmp(path, root, strlen(root)) == 0;
   fds[fd].ino = st->st_ino;
-  fds[fd].known = 1;
+  fds[fd].known = true;
   return fds[fd].watched;
 }
 
@@ -103,7 +103,7 @@ static void put(const struct record *r, const void *old, const struct iovec *par
 
 static void before(int fd, uint64_t offset, size_t length, const struct stat *st, struct record *r, char **old) {
   *r = (struct record){0x54554350, KIND_WRITE, now_ns(), st->st_ino, birth(fd), offset, (uint64_t)st->st_size, 0, (uint32_t)length};
-  *old = NULL;
+  *old = nullptr;
   if (offset >= (uint64_t)st->st_size) return;
   size_t have = (size_t)((uint64_t)st->st_size - offset);
   if (have > length) have = length;
@@ -169,7 +169,7 @@ static int synced(int fd, long number) {
   int error = errno;
   if (result == 0) {
     pthread_mutex_lock(&lock);
-    put(&r, NULL, NULL, 0);
+    put(&r, nullptr, nullptr, 0);
     pthread_mutex_unlock(&lock);
   }
   errno = error;

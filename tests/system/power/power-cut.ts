@@ -6,7 +6,6 @@
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
-  existsSync,
   ftruncateSync,
   mkdirSync,
   openSync,
@@ -22,17 +21,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const SOURCE = fileURLToPath(new URL('./power-cut.c', import.meta.url));
-const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
 const RECORD_BYTES = 56;
 const MAGIC = 0x54554350;
 const SECTOR_BYTES = 512;
 /** Longer than any test. */
 const STALL_MS = 2 ** 30;
-
-/** Returns undefined if this machine does not have a compiler. The caller is responsible for reporting that. */
-export function findCompiler(): string | undefined {
-  return COMPILERS.find((path) => existsSync(path));
-}
 
 export interface Interposer {
   /** The environment variables to start the server with. Its child processes are also tracked. */
@@ -63,14 +56,12 @@ interface Write {
 
 /** Tracks all files under `root`. The journal and the library are stored in `workDir`. */
 export function buildInterposer(root: string, workDir: string): Interposer {
-  const compiler = findCompiler();
-  if (compiler === undefined) throw new TypeError('no C compiler on this machine');
   const library = join(workDir, 'power-cut.so');
   const journal = join(workDir, 'journal');
   const hold = join(workDir, 'hold');
   const delay = join(workDir, 'delay');
   mkdirSync(journal, { recursive: true, mode: 0o777 });
-  execFileSync(compiler, ['-shared', '-fPIC', '-O1', '-o', library, SOURCE, '-ldl', '-lpthread']);
+  execFileSync('gcc', ['-std=c23', '-shared', '-fPIC', '-O1', '-o', library, SOURCE]);
   return {
     env: {
       LD_PRELOAD: library,

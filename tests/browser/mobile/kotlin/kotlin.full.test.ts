@@ -1,4 +1,4 @@
-// @requires jdk-21 maven
+// @requires jdk maven
 // @lock mobile-app
 // @covers clients/mobile/modules/parley-device/android tests/browser/mobile/kotlin
 /**
@@ -11,16 +11,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { findJdk21 } from '../../../../tools/test/requirements.ts';
 import { ANDROID_ALL, fetchArtifact, fetchDependencies } from '../../../harness/maven.ts';
 import { JVM_OPTIONS } from '../../../jvm-options.ts';
 import { APP, installApp } from '../app-build.ts';
 
-const DEPENDENCIES_SHA256 = '009367be9c3c38f2afeec393dae481946017ba2569585c6c75974f5dfdd6f2c2';
+const DEPENDENCIES_SHA256 = '2159adcdc3eecbe7f23e52ce510b31c069c33614d37f606100c3b92c2a38da06';
 /** The copy of `ANDROID_ALL` that Robolectric runs. */
 const INSTRUMENTED = {
-  coordinates: 'org.robolectric:android-all-instrumented:15-robolectric-13954326-i7',
-  sha256: '06c4c8602d6db7486266a982bc55834ed6dfebd62a0b88daca204139ecf142cb',
+  coordinates: 'org.robolectric:android-all-instrumented:15-robolectric-14663667-2-i7',
+  sha256: '725bfeef52877008fda3ee2ab764577f50d4195ac8954ee54b937f1266bf48bb',
 };
 const REACT = join(APP, 'node_modules/react-native/ReactAndroid/src/main/java/com/facebook/react');
 const SOURCES = [
@@ -61,9 +60,8 @@ describe("the mobile app's Kotlin module", () => {
 });
 
 function runJava(args: readonly string[]): Promise<string> {
-  const java = join(findJdk21()!, 'bin/java');
   return new Promise((resolve, reject) => {
-    execFile(java, [...JVM_OPTIONS, ...args], (error, stdout, stderr) => {
+    execFile('java', [...JVM_OPTIONS, ...args], (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else reject(new Error((stdout + stderr).replace(/^\tat (?!parley).*\n/gm, '')));
     });

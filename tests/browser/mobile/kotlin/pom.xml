@@ -8,6 +8,7 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-compiler-embeddable</artifactId>
+      <!-- The minor version that React Native builds the app with. -->
       <version>2.2.21</version>
     </dependency>
     <dependency>
@@ -18,7 +19,7 @@
     <dependency>
       <groupId>org.robolectric</groupId>
       <artifactId>robolectric</artifactId>
-      <version>4.16.1</version>
+      <version>4.19</version>
       <!-- Maven Central lacks these libraries. stubs/ has the classes that Robolectric uses. -->
       <exclusions>
         <exclusion>
