@@ -49,7 +49,8 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
 export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Not a secret': `ListClaimsResponse.public_url ServerStatus.url ServerStatus.web_socket_url NodeState.gateway_url PublishError.code
     Error.code ReasonRule.code MakeLinkCardRequest.url LinkCard.url Entity.url User.picture_url
-    BeginProviderRequest.return_url User.avatar_url UpsertUserRequest.avatar_url ItemError.code ListClaimsResponse.sso_link`,
+    BeginProviderRequest.return_url User.avatar_url UpsertUserRequest.avatar_url ItemError.code ListClaimsResponse.sso_link
+    Invite.signup_link`,
   'Shown to anyone who has the invitation': 'InvitePreview.picture_url',
   'Belongs to the server, not to a user': `AddNodeResponse.secrets SetBotUrlRequest.url
     SetBotUrlResponse.secret MoveLogsRequest.url StepLogMoveRequest.url`,
