@@ -61,7 +61,9 @@ function Content() {
   const { session, auth } = state ?? {};
   useEffect(load, []);
   const isSignedOut = state !== undefined && state.error === undefined && session === undefined;
-  useEffect(() => void (isSignedOut && eraseTemporaryFiles()), [isSignedOut]);
+  useEffect(() => {
+    if (isSignedOut) eraseTemporaryFiles();
+  }, [isSignedOut]);
   useEffect(() => {
     setCurrentServer(session?.url);
     if (session === undefined) return undefined;

@@ -12,7 +12,9 @@ export function createModal({ Modal, Platform }: typeof ReactNative) {
     useEffect(() => {
       if (visible) {
         state.modalCount++;
-        return () => void state.modalCount--;
+        return () => {
+          state.modalCount--;
+        };
       }
       const timer = setTimeout(() => Platform.OS === 'ios' && onDismiss?.());
       return () => clearTimeout(timer);

@@ -31,9 +31,8 @@ describe('the mobile app', () => {
   it('uses the package versions that Expo requests', () => {
     const path = join(APP, 'node_modules/expo/bundledNativeModules.json');
     const requested = JSON.parse(readFileSync(path, 'utf8')) as Record<string, string>;
-    // These are the newest releases that could be installed.
-    requested['expo-camera'] = '58.0.14';
-    requested['expo-task-manager'] = '58.0.14';
+    // This is the newest release that could be installed.
+    requested['expo-task-manager'] = '58.0.15';
     for (const [name, version] of Object.entries(readDependencies('.')))
       assert.equal(version, requested[name]?.replace('~', '') ?? version, name);
   });

@@ -21,7 +21,10 @@ export function LinkProvider({ children }: { children: ReactNode }) {
     (href: string, text?: string): void => {
       if (text !== undefined && !showsTarget(text, href)) return setHidden(normalize(href));
       const link = href.startsWith(`${url}/#`) && parseConversationLink(new URL(href).hash);
-      if (!link) return void (openInvitation(href) || openLink(href));
+      if (!link) {
+        if (!openInvitation(href)) openLink(href);
+        return;
+      }
       const { conversationId, root, target } = link;
       const message = { conversationId, ...(target && { sequence: target }) };
       if (root === undefined) navigation.push('chat', message);

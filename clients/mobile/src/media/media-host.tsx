@@ -18,8 +18,12 @@ export function MediaHost({ conversationId, rows, children }: MediaHostProps) {
   const messages = rows.filter((row): row is MessageRow => row.is === 'message' && !row.deleted);
   const shown = messages.find(({ key }) => key === viewed?.key);
   const hasSource = messages.some(({ key }) => source?.startsWith(`${key}/`));
-  useEffect(() => void (hasSource || stop()), [hasSource]);
-  useEffect(() => void (shown ?? view(undefined)), [shown]);
+  useEffect(() => {
+    if (!hasSource) stop();
+  }, [hasSource]);
+  useEffect(() => {
+    if (shown === undefined) view(undefined);
+  }, [shown]);
   return (
     <ViewContext value={view}>
       <PlaybackContext value={playback}>{children}</PlaybackContext>

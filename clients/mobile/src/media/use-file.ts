@@ -103,9 +103,13 @@ export function useImage(ref: FileRef, method: 'open' | 'thumbnail', isWanted = 
   const [uri, setUri] = useState<string>();
   const retry = (): void => download.start((loaded) => setUri(loaded || undefined));
   // The files of a pending message are deleted when the message is sent.
-  useEffect(() => void (isWanted && retry()), [ref.row.sequence, isWanted]);
+  useEffect(() => {
+    if (isWanted) retry();
+  }, [ref.row.sequence, isWanted]);
   const isLive = useConnection().phase === 'live';
-  useEffect(() => void (isLive && download.error !== undefined && retry()), [isLive]);
+  useEffect(() => {
+    if (isLive && download.error !== undefined) retry();
+  }, [isLive]);
   return { ...download, uri, retry };
 }
 

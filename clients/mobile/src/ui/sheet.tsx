@@ -26,7 +26,9 @@ export function Sheet({ title, isMenu = false, onClose, onHidden, children }: Sh
   const isVisible = onHidden === undefined;
   // Android does not report the dismissal.
   const isIos = Platform.OS === 'ios';
-  useEffect(() => void (isIos || onHidden?.()), [isVisible]);
+  useEffect(() => {
+    if (!isIos) onHidden?.();
+  }, [isVisible]);
   const { top, bottom } = useSafeAreaInsets();
   const renderError = (text: string) => (
     <View style={isMenu && styles.body}>
