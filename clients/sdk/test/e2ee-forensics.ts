@@ -9,10 +9,11 @@ import type { OwnCommitSecrets } from '../src/e2ee/group-commit.ts';
 import { MessageCipher } from '../src/e2ee/message-cipher.ts';
 import { decodePackage, type OwnPackage, type StoredPackage } from '../src/e2ee/own-packages.ts';
 import type { Bytes } from '../src/e2ee/suite.ts';
+import { SENT_KEYS } from '../src/e2ee/sent-keys.ts';
 import { decryptEntry, type VaultKey } from '../src/e2ee/vault.ts';
 import { fromBase64, toBase64 } from '../src/media/bytes.ts';
 import type { Body, ConversationId, UserId } from '../src/protocol/contract.ts';
-import type { E2eeServer, RecordedRow } from './e2ee-server.ts';
+import type { E2eeServer, RecordedEntry, RecordedRow } from './e2ee-server.ts';
 
 /** An `E2eeDevice` has this shape. */
 export interface DeviceCopy {
@@ -89,10 +90,19 @@ export async function decryptRecording(
   return opened;
 }
 
+/** Turns the copies in a `sent-keys` entry into `keys/…` entries. */
+function splitSentKeys(entry: RecordedEntry): RecordedEntry[] {
+  if (entry.name !== SENT_KEYS) return [entry];
+  const copies = JSON.parse(atob(entry.sealed)) as Record<string, string>;
+  return Object.entries(copies).map(([id, sealed]) => ({ ...entry, name: `keys/${id}`, sealed }));
+}
+
 /** Tries every key on every version of every entry, until no new key turns up. */
 async function openVault(device: DeviceCopy, found: Findings, { suite }: Groups): Promise<void> {
   const { server, user } = device.parts;
-  const closed = new Set(server.recorded.entries.filter((entry) => entry.user === user));
+  const closed = new Set(
+    server.recorded.entries.filter((entry) => entry.user === user).flatMap(splitSentKeys),
+  );
   for (let size = -1; size < found.size;) {
     size = found.size;
     for (const entry of closed) {

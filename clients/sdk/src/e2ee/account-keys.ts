@@ -4,7 +4,7 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
-import { ClientError, isPermanentError, shouldRetryLater, getReason } from '../protocol/errors.ts';
+import { ClientError } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
 import { badCodeError, createLinkCode, parseLinkCode } from './codes.ts';
 import {
@@ -18,7 +18,6 @@ import {
   mergeKeys,
   createDeviceKey,
   decryptHandover,
-  encryptHandover,
   type Secrets,
   buildPendingEntry,
   buildSignedEntry,
@@ -29,6 +28,7 @@ import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
 import { formatHandoverName, HandoverKeys } from './handover-keys.ts';
+import { KeySender } from './key-sender.ts';
 import {
   RECORD,
   RECOVERY,
@@ -41,6 +41,7 @@ import {
 } from './key-upkeep.ts';
 import {
   decodePackage,
+  lacksVaultKey,
   type OwnPackage,
   OwnPackages,
   type PackageBatch,
@@ -51,6 +52,7 @@ import { readRecoveryId } from './recovery-entry.ts';
 import { RecoveryKeys } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
+import { listKeyEntries, SENT_KEYS } from './sent-keys.ts';
 import { SerialQueue } from './serial-queue.ts';
 import {
   getRotatedKeyNumber,
@@ -59,8 +61,10 @@ import {
   encryptEntry,
   Vault,
   type VaultEntry,
+  type VaultKey,
 } from './vault.ts';
 import { VaultKeyRenewal } from './vault-key-renewal.ts';
+import { ignoreConflict, ignorePermanent, replaceEntry, retry } from './vault-retries.ts';
 
 interface AccountKeysOptions {
   readonly client: E2eeClient;
@@ -93,6 +97,7 @@ export class AccountKeys {
   readonly #packages: OwnPackages;
   readonly #recovery: RecoveryKeys;
   readonly #handover: HandoverKeys;
+  readonly #sender: KeySender;
   readonly #queue = new SerialQueue();
   readonly #saves = new SerialQueue();
   #record: DeviceRecord | undefined;
@@ -111,7 +116,8 @@ export class AccountKeys {
       groups,
       host: client.host,
       packagesMax,
-      receiveKeys: () => this.#receiveKeys().then(() => this.#vaultKeys),
+      getKeys: () => this.#vaultKeys,
+      receiveKeys: () => this.#receiveKeys(),
     });
     this.#handover = new HandoverKeys({
       vault: this.#vault,
@@ -121,6 +127,18 @@ export class AccountKeys {
       getDeviceKey: () => this.#getRecord().deviceKey,
       getRecord: () => this.renewal.record,
       save: (renewal) => this.#save({ renewal }),
+    });
+    this.#sender = new KeySender({
+      vault: this.#vault,
+      suite: groups.suite,
+      handover: this.#handover,
+      getDevice: () => this.#getDevice(),
+      getDeviceKey: () => this.#getRecord().deviceKey,
+      getSecrets: () => this.#getSecrets(),
+      buildHandover: (secrets) => this.#buildHandover(secrets),
+      listRecipients: () => this.#listRecipients(),
+      addRecipient: (id) => this.#save({ recipients: [...new Set([...this.recipients, id])] }),
+      receiveKeys: () => this.#receiveKeys(),
     });
     this.#recovery = new RecoveryKeys({
       vault: this.#vault,
@@ -148,8 +166,8 @@ export class AccountKeys {
         this.#queue.run(() => this.#check().then(() => action(this.#requireUnlocked()))),
       check: () => this.#check(),
       distribute: () => this.#distribute(),
-      sendKeysToAll: () => this.#sendKeysToAll(),
-      sendKeysToMissed: (secrets) => this.#sendKeysToMissed(secrets),
+      sendKeysToAll: () => this.#sender.sendToAll(),
+      sendKeysToMissed: (secrets) => this.#sender.sendToMissed(secrets),
     });
   }
 
@@ -266,24 +284,32 @@ export class AccountKeys {
       this.#requireUnlocked();
     }
     const own = this.#entryName('keys');
-    const found = await this.#vault.read(name, own, ...(withPackages ? [PACKAGES] : []));
-    // Notify the server that this device has the keys.
-    if (await this.#adopt(found.get(own))) this.check().catch(() => undefined);
-    const keys = this.#record?.secrets?.vaultKeys ?? [];
-    await this.#packages.take(found.get(PACKAGES), keys);
+    const found = await this.#vault.read(name, own, SENT_KEYS, ...(withPackages ? [PACKAGES] : []));
+    const { secrets } = this.#record ?? {};
     const entry = found.get(name);
+    const open = async (): Promise<{ bytes: Bytes | undefined; lacksKey: boolean }> => {
+      const packages = await this.#packages.take(found.get(PACKAGES));
+      const bytes = entry && (await this.decrypt(entry));
+      return { bytes, lacksKey: !packages || (entry !== undefined && !bytes) };
+    };
+    const [sent, copy] = listKeyEntries(found, this.#getDevice().deviceId);
+    await this.#adopt(sent);
+    const first = await open();
+    // The copy usually holds the same keys, and decrypting it is expensive.
+    const { bytes } = first.lacksKey && copy ? await this.#adopt(copy).then(open) : first;
+    // Notify the server that this device has the keys.
+    if (this.#record?.secrets !== secrets) this.check().catch(() => undefined);
     if (entry === undefined) return { version: 0 };
-    const bytes = await decryptEntry(entry, keys);
     if (bytes !== undefined) return { version: entry.version, bytes };
-    if (readKeyNumber(entry.sealed) > (keys[0]?.number ?? 0))
+    if (readKeyNumber(entry.sealed) > this.keyNumber)
       throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
     // The account's keys have been reset since this entry was written.
     return { version: entry.version };
   }
 
   async write(name: string, bytes: Bytes, version: number): Promise<number> {
-    // The other devices must receive a scheduled key before anything is encrypted with it.
-    if (this.#record?.isRenewing) await this.check();
+    // The other devices must receive a new key before anything is encrypted with it.
+    if (this.#record?.isChanging) await this.check();
     const [newest] = this.#getSecrets().vaultKeys;
     if (newest === undefined) throw lockedError();
     return this.#vault.put(name, await encryptEntry(name, bytes, newest), version);
@@ -326,7 +352,7 @@ export class AccountKeys {
         await this.#save({ secrets: { ...secrets, vaultKeys }, code: undefined, isUnused: false });
         await this.#check();
         const opened = entry;
-        entry = await this.#retry(() => this.#recovery.readEntry());
+        entry = await retry(() => this.#recovery.readEntry());
         if (entry?.version === opened?.version) break;
         // The recovery key may have been replaced or retired since.
         handover = await this.#recovery.open(code, entry).catch(ignorePermanent);
@@ -358,7 +384,7 @@ export class AccountKeys {
       const device = { ...this.#getDevice(), deviceId: parseDeviceId(entry), code };
       if (!(await verifyPendingEntry(device, entry.sealed, this.#suite))) continue;
       await this.renewal.waitForClaimedKey();
-      return this.#sendKeys(device, entry.sealed, this.#requireUnlocked());
+      return this.#sender.send(device, entry.sealed, this.#requireUnlocked());
     }
     throw badCodeError('matches none of your devices');
   }
@@ -373,8 +399,8 @@ export class AccountKeys {
       const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
       const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });
-      await this.#packages.generate(account, secrets.vaultKeys, 'reset');
-      await this.#retry(() => this.#recovery.update('rotation'));
+      await this.#packages.generate(account, 'reset');
+      await retry(() => this.#recovery.update('rotation'));
       await this.#finishRotation();
       await this.#check();
     });
@@ -488,7 +514,7 @@ export class AccountKeys {
     const own = (await this.fetchPublished([])).get(client.me()) ?? (await this.#setUp());
     const [keys, device] = [this.#entryName('keys'), this.#entryName('device')];
     const capable = this.#entryName('capable');
-    const names = [keys, device, capable, RECOVERY, RECOVERY_KEY, PACKAGES, ROTATE];
+    const names = [keys, device, capable, SENT_KEYS, RECOVERY, RECOVERY_KEY, PACKAGES, ROTATE];
     const handover = formatHandoverName(this.#getDevice());
     const usesRenewals = this.renewal.isEnabled || this.renewal.record !== undefined;
     if (usesRenewals) names.push(handover, RENEWAL);
@@ -499,7 +525,8 @@ export class AccountKeys {
     this.#isRotationDue = found.has(ROTATE);
     const vaultNumber = readVaultNumber(found);
     const { code } = this.#getRecord();
-    await this.#adopt(found.get(keys), (number) => this.#canUnlock(found, number));
+    const sent = listKeyEntries(found, client.deviceId());
+    for (const entry of sent) await this.#adopt(entry, (given) => this.#canUnlock(found, given));
     const mayHaveNewId =
       usesRenewals &&
       this.#record?.secrets?.publicKey === own.accountKey &&
@@ -508,7 +535,11 @@ export class AccountKeys {
     for (const entry of former) await this.#adopt(entry);
     const secrets = this.#record?.secrets;
     // Another device rotated the keys and did not share them with this device.
-    const isLeftOut = vaultNumber > this.keyNumber;
+    // The first packages of a new account key may still have to replace an entry with the same number.
+    const isLeftOut =
+      this.#firstPackages === undefined
+        ? await lacksVaultKey(found, this.#vaultKeys)
+        : vaultNumber > this.keyNumber;
     this.#isLocked = secrets?.publicKey !== own.accountKey || isLeftOut;
     this.renewal.observe(found);
     // A device that was left out publishes its key too, so that it receives the next vault key.
@@ -517,7 +548,7 @@ export class AccountKeys {
       const publishing = this.#handover.publish(account, this.keyNumber, found);
       await publishing.catch(ignorePermanent);
       if (isLeftOut) await this.#requestMissedKey(found).catch(ignorePermanent);
-      for (const entry of [found.get(keys), ...former]) await this.#handover.recordExposure(entry);
+      for (const entry of [...sent, ...former]) await this.#handover.recordExposure(entry);
     }
     // Sign before updating the recovery key, because a device that finds an unlisted device in `knownBy` retires it.
     if (!this.#isLocked && !this.renewal.isRestored) {
@@ -541,10 +572,12 @@ export class AccountKeys {
     this.#isChecked = true;
   }
 
-  #canUnlock(found: ReadonlyMap<string, VaultEntry>, keyNumber: number): boolean {
-    return (
-      keyNumber >= readVaultNumber(found) || this.renewal.lacksOnlyScheduledKey(found, keyNumber)
-    );
+  async #canUnlock(
+    found: ReadonlyMap<string, VaultEntry>,
+    keys: readonly VaultKey[],
+  ): Promise<boolean> {
+    if (this.renewal.lacksOnlyScheduledKey(found, keys[0]?.number ?? 0)) return true;
+    return !(await lacksVaultKey(found, keys));
   }
 
   /**
@@ -552,10 +585,10 @@ export class AccountKeys {
    * the rotation may have missed it, it waits for approval again, so that no device counts it as a key holder.
    */
   async #confirmLink(code: string): Promise<void> {
-    const found = await this.#retry(() => this.#vault.read(PACKAGES, ROTATE, RENEWAL));
-    if (this.#canUnlock(found, this.keyNumber)) return this.#save({ code: undefined });
+    const found = await retry(() => this.#vault.read(PACKAGES, ROTATE, RENEWAL));
+    if (await this.#canUnlock(found, this.#vaultKeys)) return this.#save({ code: undefined });
     this.#isLocked = true;
-    await this.#retry(() => this.show(code));
+    await retry(() => this.show(code));
   }
 
   /** A device that was approved just before a renewal signs its entry and deletes its used `keys/…` entry. */
@@ -590,13 +623,13 @@ export class AccountKeys {
    * already has, or be the account's keys, authenticated by the code that this device displayed. The server could also
    * encrypt data for this device, but it does not know the existing keys or the code.
    *
-   * An approval uses up the code only if `canUnlock` accepts its newest vault key, so the user can enter the code again.
+   * An approval uses up the code only if `canUnlock` accepts its vault keys, so the user can enter the code again.
    */
   async #adopt(
     entry: VaultEntry | undefined,
-    canUnlock: (keyNumber: number) => boolean = () => true,
-  ): Promise<boolean> {
-    if (entry === undefined) return false;
+    canUnlock?: (keys: readonly VaultKey[]) => Promise<boolean>,
+  ): Promise<void> {
+    if (entry === undefined) return;
     const { deviceKey, secrets, code } = this.#getRecord();
     const open = (device: DeviceIdentity): Promise<Handover | undefined> =>
       decryptHandover(device, deviceKey, entry.sealed, this.#suite);
@@ -606,22 +639,19 @@ export class AccountKeys {
       more ??= await decryptHandover(recipient, key, entry.sealed, this.#suite);
     if (more !== undefined && more.privateKey === secrets?.privateKey) {
       const received = (await this.#receive(more)).vaultKeys;
-      // Keys may have been created or deleted while the entry was being decrypted.
-      const isRenewed = this.renewal.record?.accountKey === secrets.publicKey;
-      const held = isRenewed ? this.#vaultKeys : secrets.vaultKeys;
-      const { oldestKey = 0 } = this.renewal.record ?? {};
-      const vaultKeys = mergeKeys(
-        received.filter(({ number }) => number >= oldestKey),
-        held,
-      );
-      if (vaultKeys.length === held.length) return false;
-      await this.#save({ secrets: { ...secrets, vaultKeys }, recipients: [] });
-      return true;
+      // Keys may have been created, deleted or reset while the entry was being decrypted.
+      return this.#update(({ secrets: held }) => {
+        if (held?.privateKey !== secrets.privateKey) return undefined;
+        const { oldestKey = 0 } = this.renewal.record ?? {};
+        const usable = received.filter(({ number }) => number >= oldestKey);
+        const vaultKeys = mergeKeys(usable, held.vaultKeys);
+        const isExtended = vaultKeys.length > held.vaultKeys.length;
+        return isExtended ? { secrets: { ...held, vaultKeys }, recipients: [] } : undefined;
+      });
     }
     const given = code === undefined ? undefined : await open({ ...this.#getDevice(), code });
-    if (given === undefined || !canUnlock(given.vaultKeys[0]?.number ?? 0)) return false;
+    if (given === undefined || (await canUnlock?.(given.vaultKeys)) === false) return;
     await this.#save({ secrets: await this.#receive(given), code: undefined, isUnused: false });
-    return true;
   }
 
   #buildHandover(secrets: Secrets): Handover {
@@ -648,73 +678,30 @@ export class AccountKeys {
     const listed = (await this.#listRecipients()).map(parseDeviceId);
     // A renewal excludes no device, so it must not retire a recovery key that is being created.
     const mode = this.#record?.isRenewing ? 'renewal' : 'rotation';
-    const found = await this.#retry(() => this.#recovery.update(mode));
+    const found = await retry(() => this.#recovery.update(mode));
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
     const keyKind = this.renewal.isEnabled ? 'handover' : 'device';
-    await this.#sendKeysToAll(keyKind);
+    await this.#sender.sendToAll(keyKind);
     const secrets = this.#getSecrets();
     if (this.#record?.isRenewing === true) {
       // A device may have created a recovery key before it received the new vault key.
-      await this.#retry(() => this.#recovery.update('check'));
-      await this.#packages.store([], secrets.vaultKeys, secrets.publicKey);
+      await retry(() => this.#recovery.update('check'));
+      await this.#packages.store(secrets.publicKey);
       return this.#save({ isChanging: false, isRenewing: undefined });
     }
-    await this.#packages.generate(toAccount(userId, secrets), secrets.vaultKeys, 'all');
+    await this.#packages.generate(toAccount(userId, secrets), 'all');
     // Until `packages` had the new key, a device could finish linking with the old one.
     const recipients = (await this.#listRecipients()).map(parseDeviceId);
-    if (recipients.some((id) => !listed.includes(id))) await this.#sendKeysToAll(keyKind);
+    if (recipients.some((id) => !listed.includes(id))) await this.#sender.sendToAll(keyKind);
     await this.#finishRotation();
     await this.#save({ isChanging: false });
   }
 
-  /** Accepts the keys in this device's `keys/…` entry, and returns the entry's version. */
-  async #receiveKeys(): Promise<number> {
-    const name = this.#entryName('keys');
-    const entry = (await this.#vault.read(name)).get(name);
-    await this.#adopt(entry);
-    return entry?.version ?? 0;
-  }
-
-  /**
-   * Two key changes can overlap, and they then overwrite each other's entries. Each device reads
-   * its own entry last, so at least one of them finds the other's key, and sends both.
-   */
-  #sendKeysToAll(keyKind: 'handover' | 'device' = 'handover'): Promise<void> {
-    const own = this.#getDevice();
-    return this.#retry(async () => {
-      // Keys that arrive later may exclude a device in this list.
-      const secrets = this.#getSecrets();
-      const account = toAccount(own.userId, secrets);
-      const entries = await this.#listRecipients();
-      const keys =
-        keyKind === 'handover'
-          ? await this.#handover.findRecipientKeys(account, entries)
-          : new Map(entries.map((entry) => [parseDeviceId(entry), entry.sealed]));
-      keys.delete(own.deviceId);
-      for (const [deviceId, key] of keys) await this.#sendKeys({ ...own, deviceId }, key, secrets);
-      const version = await this.#receiveKeys();
-      if (this.#vaultKeys.length > secrets.vaultKeys.length)
-        throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
-      if (keyKind === 'handover') return;
-      // A device whose storage has failed needs this entry after a restart. The version protects a key that just arrived.
-      const ownKey = fromBase64(this.#getRecord().deviceKey.publicKey);
-      const sealed = await this.#encryptKeys(own, ownKey, secrets);
-      await this.#vault.put(this.#entryName('keys'), sealed, version);
-    });
-  }
-
-  /** Never replaces a `keys/…` entry, which may hold newer keys, and never encrypts to a device's own key. */
-  async #sendKeysToMissed(secrets: Secrets): Promise<void> {
-    const own = this.#getDevice();
-    const served = new Set((await this.#vault.list('keys/')).map(parseDeviceId));
-    for (const entry of await this.#listRecipients()) {
-      const device = { ...own, deviceId: parseDeviceId(entry) };
-      if (device.deviceId === own.deviceId || served.has(device.deviceId)) continue;
-      const key = await this.#handover.findHandoverKey(toAccount(own.userId, secrets), entry);
-      if (key === undefined) continue;
-      const sealed = await this.#encryptKeys(device, key, secrets);
-      await this.#vault.put(`keys/${device.deviceId}`, sealed, 0).catch(ignoreConflict);
-    }
+  /** Accepts the keys that other devices have sent, and returns the entries that it read. */
+  async #receiveKeys(): Promise<ReadonlyMap<string, VaultEntry>> {
+    const found = await this.#vault.read(this.#entryName('keys'), SENT_KEYS);
+    for (const entry of listKeyEntries(found, this.#getDevice().deviceId)) await this.#adopt(entry);
+    return found;
   }
 
   /** Returns the entries of the devices that may receive new keys. */
@@ -737,42 +724,8 @@ export class AccountKeys {
     return recipients;
   }
 
-  async #sendKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<void> {
-    await this.#replace(`keys/${device.deviceId}`, await this.#encryptKeys(device, entry, secrets));
-  }
-
-  /** Also records the device as a recipient. */
-  async #encryptKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<Bytes> {
-    await this.#save({ recipients: [...new Set([...this.recipients, device.deviceId])] });
-    return encryptHandover(device, readDeviceKey(entry), this.#buildHandover(secrets), this.#suite);
-  }
-
-  /**
-   * Also retries if a response is lost. Otherwise the user would have to enter the code again, which is impossible
-   * because a device stops displaying its code once it has been linked.
-   */
-  #replace(name: string, sealed: Bytes | undefined): Promise<void> {
-    return this.#retry(async () => {
-      const former = (await this.#vault.read(name)).get(name);
-      if (former !== undefined || sealed !== undefined)
-        await this.#vault.put(name, sealed, former?.version ?? 0);
-    });
-  }
-
-  async #retry<T>(action: () => Promise<T>): Promise<T> {
-    for (let tries = 1; ; tries++) {
-      try {
-        return await action();
-      } catch (error) {
-        const mayPass =
-          getReason(error) === 'VERSION_CONFLICT' || shouldRetryLater(getReason(error));
-        if (!mayPass || tries === TRIES_MAX) throw error;
-      }
-    }
-  }
-
   async #finishRotation(): Promise<void> {
-    await this.#replace(ROTATE, undefined);
+    await replaceEntry(this.#vault, ROTATE, undefined);
     this.#isRotationDue = false;
   }
 
@@ -790,9 +743,13 @@ export class AccountKeys {
 
   /** Publishes the keys, so that other users can find this device's key packages and know that it can decrypt their messages. */
   async #publish(left: number): Promise<void> {
-    const { publicKey, vaultKeys } = this.#getSecrets();
+    const { publicKey } = this.#getSecrets();
     const first = this.#firstPackages;
-    if (first !== undefined) await this.#packages.store(first.privateKeys, vaultKeys, publicKey);
+    if (first !== undefined)
+      await this.#packages.store(publicKey, {
+        added: first.privateKeys,
+        newAccountKey: 'published',
+      });
     if (this.#record?.firstPackages !== undefined) await this.#save({ firstPackages: undefined });
     const nowMs = this.#options.client.host.nowMs();
     const name = `${publicKey} ${this.rotatedKeyNumber}`;
@@ -801,7 +758,7 @@ export class AccountKeys {
     if (isPublished && !this.#packages.isLow(left)) return;
     const account = toAccount(this.#options.client.me(), this.#getSecrets());
     if (this.#packages.isLow(left) || published?.name === name)
-      await this.#packages.generate(account, vaultKeys, 'more');
+      await this.#packages.generate(account, 'more');
     else await this.#options.client.call('Keys.Put', { accountKey: publicKey });
     await this.#save({ told: { name, timeMs: nowMs } });
   }
@@ -823,9 +780,17 @@ export class AccountKeys {
     };
   }
 
-  async #save(change: Partial<DeviceRecord>): Promise<void> {
-    // Concurrent saves must not overwrite each other's fields.
+  #save(change: Partial<DeviceRecord>): Promise<void> {
+    return this.#update(() => change);
+  }
+
+  /** Concurrent updates must not overwrite each other's fields, so each one sees the result of the last. */
+  async #update(
+    getChange: (record: Partial<DeviceRecord>) => Partial<DeviceRecord> | undefined,
+  ): Promise<void> {
     await this.#saves.run(async () => {
+      const change = getChange(this.#record ?? {});
+      if (change === undefined) return;
       const record = { ...this.#record, ...change } as DeviceRecord;
       await this.#options.shelf.write([RECORD, record]);
       this.#record = record;
@@ -875,15 +840,6 @@ export class AccountKeys {
       recoveryProblem === before.recoveryProblem;
     if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
-}
-
-function ignoreConflict(error: unknown): void {
-  if (getReason(error) !== 'VERSION_CONFLICT') throw error;
-}
-
-/** A full vault must not keep a device from using its keys. */
-function ignorePermanent(error: unknown): undefined {
-  if (!isPermanentError(error)) throw error;
 }
 
 export function lockedError(): ClientError {

@@ -14,6 +14,7 @@ import {
   verifySignedEntry,
 } from './device-keys.ts';
 import type { Account } from './group.ts';
+import { listKeyEntries, SENT_KEYS } from './sent-keys.ts';
 import type { Bytes, Suite } from './suite.ts';
 import type { Vault, VaultEntry } from './vault.ts';
 
@@ -64,9 +65,11 @@ export class HandoverKeys {
     const held = former?.handoverKeys ?? [];
     const current = former?.keyNumber === keyNumber ? held[0] : undefined;
     // Another device can send keys that this device has already received, if it retries or this device was recovered.
-    const sent = found.get(`keys/${device.deviceId}`);
-    const opened = current && sent && (await decryptHandover(device, current, sent.sealed, suite));
-    const opensOlderKey = opened?.vaultKeys.some(({ number }) => number < keyNumber) === true;
+    let opensOlderKey = false;
+    for (const { sealed } of listKeyEntries(found, device.deviceId)) {
+      const opened = current && (await decryptHandover(device, current, sealed, suite));
+      opensOlderKey ||= opened?.vaultKeys.some(({ number }) => number < keyNumber) === true;
+    }
     const key = current === undefined || opensOlderKey ? await createDeviceKey(suite) : current;
     if (key !== held[0])
       await this.#options.save({
@@ -93,14 +96,14 @@ export class HandoverKeys {
     for (const entry of await vault.list('device/')) {
       const deviceId = parseDeviceId(entry);
       const isFormer = this.#isOwn(entry) && deviceId !== this.#options.getDevice().deviceId;
-      if (isFormer) found.push(...(await vault.read(`keys/${deviceId}`)).values());
+      if (isFormer)
+        found.push(...listKeyEntries(await vault.read(`keys/${deviceId}`, SENT_KEYS), deviceId));
     }
     return found;
   }
 
   /** Checks whether the device's own key opens this `keys/…` entry. After linking, that takes the code, which is deleted. */
-  async recordExposure(entry: VaultEntry | undefined): Promise<void> {
-    if (entry === undefined) return;
+  async recordExposure(entry: VaultEntry): Promise<void> {
     const device = { ...this.#options.getDevice(), deviceId: parseDeviceId(entry) };
     const key = this.#options.getDeviceKey();
     const opened = await decryptHandover(device, key, entry.sealed, this.#options.suite);

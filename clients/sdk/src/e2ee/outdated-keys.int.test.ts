@@ -8,6 +8,7 @@ import { type AnyRequest, PACKAGES_MAX } from '../../test/e2ee-server.ts';
 import { createRandom } from '../../test/random.ts';
 import { SeededScheduler } from '../../test/scheduler.ts';
 import { toBase64 } from '../media/bytes.ts';
+import { ClientError } from '../protocol/errors.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, mergeKeys } from './device-keys.ts';
 import { randomBytes } from './suite.ts';
@@ -152,7 +153,142 @@ describe('two devices that rotate the keys at once', () => {
     );
 });
 
+describe('a vault key that a concurrent sender has overwritten in `keys/…`', () => {
+  /** The phone rotates while the laptop's rotation is about to send its key, and then the phone goes offline. */
+  async function overwriteKey(
+    { fixture, laptop, phone, bo }: Household,
+    lost: readonly string[],
+  ): Promise<unknown> {
+    const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
+    let packages: unknown;
+    const writing = runBefore(
+      laptop,
+      ({ name }) => name === 'sent-keys',
+      async () => {
+        await phone.e2ee.changeKeys();
+        await phone.port.stop();
+        for (const name of lost) vault.delete(name);
+        await bo.write(DM, 'Hello');
+        packages = vault.get('packages');
+      },
+    );
+    await Promise.allSettled([laptop.e2ee.changeKeys()]);
+    await writing;
+    return packages;
+  }
+
+  it(
+    'arrives through `sent-keys`',
+    withHousehold(async (household) => {
+      await overwriteKey(household, ['keys/laptop']);
+      assert.deepEqual(await readTexts(household.laptop), ['Hello']);
+    }),
+  );
+
+  it(
+    'locks a device that has no copy of it, instead of letting that device overwrite the key packages',
+    withHousehold(async (household) => {
+      const { fixture, turns, laptop, phone } = household;
+      // SDKs up to 0.6.0 neither read nor write `sent-keys`.
+      const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
+      const packages = await overwriteKey(household, ['keys/laptop', 'sent-keys']);
+      laptop.port.online();
+      await turns.idle();
+      assert.equal(vault.get('packages'), packages);
+      assert.equal(laptop.e2ee.state.get().phase, 'locked');
+      phone.restart();
+      await phone.start();
+      const { code, linked } = await laptop.e2ee.link();
+      await phone.e2ee.approve(code);
+      await linked;
+      for (const device of [laptop, phone]) assert.deepEqual(await readTexts(device), ['Hello']);
+    }),
+  );
+});
+
+describe('two devices that reset the keys at once', () => {
+  it(
+    'keep the key packages of the account key that is published last',
+    withHousehold(async ({ turns, laptop, phone, bo }) => {
+      // Both choose the same key number. The laptop stores its packages first, and publishes its key last.
+      let publish: () => void = () => undefined;
+      const published = new Promise<void>((resolve) => (publish = resolve));
+      let resetting: Promise<void> | undefined;
+      let isStored = false;
+      void runBefore(
+        laptop,
+        ({ replace }) => (isStored = replace === true),
+        () => published,
+      );
+      void runBefore(
+        phone,
+        ({ name }) => name === 'packages',
+        () => {
+          resetting = laptop.e2ee.beginAnew();
+          return laptop.until(() => isStored);
+        },
+      );
+      await phone.e2ee.beginAnew();
+      publish();
+      await resetting;
+      await bo.write(DM, 'Hello');
+      laptop.restart();
+      await laptop.start();
+      await turns.idle();
+      assert.deepEqual(await readTexts(laptop), ['Hello']);
+    }),
+  );
+});
+
+describe('a rotation', () => {
+  it(
+    'replaces a malformed `sent-keys` entry',
+    withHousehold(async ({ fixture, laptop, phone }) => {
+      const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
+      for (const text of ['{', 'null', '{"laptop":1}', '{"laptop":"?"}', '{"laptop":"AAAA"}']) {
+        vault.set('sent-keys', { version: 1, sealed: btoa(text) });
+        await laptop.e2ee.changeKeys();
+      }
+      vault.delete('keys/phone');
+      await laptop.write(DM, 'Hello');
+      assert.deepEqual(await readTexts(phone), ['Hello']);
+    }),
+  );
+
+  it(
+    'succeeds if the vault has no room for `sent-keys`',
+    withHousehold(async ({ laptop, phone }) => {
+      laptop.onRequest = (_, { name }) =>
+        name === 'sent-keys' ? Promise.reject(new ClientError('QUOTA_EXCEEDED', name)) : undefined;
+      await laptop.e2ee.changeKeys();
+      await laptop.write(DM, 'Hello');
+      assert.deepEqual(await readTexts(phone), ['Hello']);
+    }),
+  );
+});
+
 describe('a device that is being linked', () => {
+  it(
+    'is approved during an abandoned renewal, although requests for the claim are lost',
+    withHousehold(async ({ fixture, turns, phone }) => {
+      fixture.server.hasForwardSecrecy = true;
+      const claim = { version: 1, sealed: toBase64(encodeJson([2, fixture.server.nowMs])) };
+      fixture.server.vaults.get(ANA)?.set('renewal', claim);
+      const tablet = await fixture.startDevice(ANA, 'tablet');
+      const { code, linked } = await tablet.e2ee.link();
+      let polls = 0;
+      phone.onRequest = (_, { names }) =>
+        names?.join() === 'renewal' && ++polls % 5 === 0
+          ? Promise.reject(new ClientError('BACKEND_UNAVAILABLE', 'the request was lost'))
+          : undefined;
+      await phone.e2ee.approve(code);
+      await linked;
+      await turns.idle();
+      assert.ok(polls > 5);
+      assert.equal(tablet.isReady, true);
+    }),
+  );
+
   it(
     'receives the key of a rotation that had already listed the devices',
     withHousehold(async ({ fixture, turns, laptop, phone }) => {

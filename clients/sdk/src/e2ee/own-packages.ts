@@ -19,6 +19,7 @@ import {
   type VaultEntry,
   type VaultKey,
 } from './vault.ts';
+import { ignoreConflict } from './vault-retries.ts';
 
 export const PACKAGES = 'packages';
 /** How long a key package can be claimed for. Each device creates new packages well before they expire. */
@@ -42,8 +43,18 @@ interface OwnPackagesOptions {
   readonly host: HostPort;
   /** The number of packages that the server keeps. */
   readonly packagesMax: number;
-  /** Accepts the vault keys that other devices have sent, and returns all of this device's vault keys. */
-  receiveKeys(): Promise<readonly VaultKey[]>;
+  /** Sorted newest first. */
+  getKeys(): readonly VaultKey[];
+  /** Accepts the vault keys that other devices have sent. */
+  receiveKeys(): Promise<unknown>;
+}
+
+interface PackagesChange {
+  readonly added?: readonly StoredPackage[];
+  /** Base64 references. */
+  readonly deleted?: readonly string[];
+  /** Set for the first packages of an account key, before or after it is published. They replace those of the former key. */
+  readonly newAccountKey?: 'unpublished' | 'published';
 }
 
 export type StoredPackage = readonly [
@@ -81,13 +92,15 @@ export class OwnPackages {
     return arePackagesLow(left, this.#options.packagesMax);
   }
 
-  async take(entry: VaultEntry | undefined, keys: readonly VaultKey[]): Promise<void> {
-    if (entry === undefined || entry.version === this.#version) return;
-    const open = await decryptEntry(entry, keys);
-    if (open === undefined) return;
+  /** Returns the entry's packages, or undefined if this device cannot decrypt them. */
+  async take(entry: VaultEntry | undefined): Promise<readonly OwnPackage[] | undefined> {
+    if (entry === undefined || entry.version === this.#version) return this.#packages;
+    const open = await decryptEntry(entry, this.#options.getKeys());
+    if (open === undefined) return undefined;
     this.#version = entry.version;
     const kept = JSON.parse(new TextDecoder().decode(open)) as readonly StoredPackage[];
     this.#packages = kept.map(decodePackage);
+    return this.#packages;
   }
 
   /**
@@ -96,23 +109,24 @@ export class OwnPackages {
    */
   async generate(
     account: Account,
-    keys: readonly VaultKey[],
     which: 'more' | 'all' | 'reset' | 'last',
     restored: readonly StoredPackage[] = [],
   ): Promise<void> {
-    const [newest] = keys;
+    const [newest] = this.#options.getKeys();
     if (newest === undefined) return;
     const count = which === 'all' ? this.#options.packagesMax : which === 'last' ? 0 : undefined;
     const { request, privateKeys } = await this.createBatch(account, newest.number, count);
-    await this.store(
-      [...restored, ...privateKeys],
-      keys,
-      which === 'reset' ? undefined : request.accountKey,
-    );
+    await this.store(request.accountKey, {
+      added: [...restored, ...privateKeys],
+      ...(which === 'reset' && { newAccountKey: 'unpublished' }),
+    });
     await this.#options.call('Keys.Put', {
       ...request,
       ...(which === 'reset' ? { replace: true } : {}),
     });
+    // A concurrent reset may have overwritten the entry, although the server kept this account key.
+    if (which === 'reset')
+      await this.store(request.accountKey, { newAccountKey: 'published' }).catch(ignoreConflict);
   }
 
   async createBatch(
@@ -132,33 +146,34 @@ export class OwnPackages {
   }
 
   /**
-   * If `accountKey` is given, overwrites the packages of another key only while `accountKey` is the published one.
-   * `deleted` lists Base64 references.
+   * Applies a change to the vault's current packages. The entry holds the only copy of published private keys, so this
+   * rejects with VERSION_CONFLICT if it is unreadable, unless an older vault key or a replaced account key wrote it.
    */
   async store(
-    made: readonly StoredPackage[],
-    keys: readonly VaultKey[],
-    accountKey: string | undefined,
-    deleted: readonly string[] = [],
+    accountKey: string,
+    { added = [], deleted = [], newAccountKey }: PackagesChange = {},
   ): Promise<void> {
     const { vault, call } = this.#options;
+    const getNewest = (): VaultKey => this.#options.getKeys()[0] as VaultKey;
     for (let tries = 1; ; tries++) {
-      const entry = (await vault.read(PACKAGES)).get(PACKAGES);
-      await this.take(entry, keys);
-      const isForeign = entry !== undefined && entry.version !== this.#version;
-      if (isForeign && accountKey !== undefined) {
-        // The entry holds the only copy of the private keys that a concurrent rotation or reset has created.
-        const [stored, { number, renews }] = [readKeyNumber(entry.sealed), keys[0] as VaultKey];
-        if (stored > number || (stored === number && renews !== undefined))
+      const found = await vault.read(PACKAGES);
+      const entry = found.get(PACKAGES);
+      let stored = await this.take(entry);
+      if (stored === undefined && newAccountKey !== 'unpublished') {
+        await this.#options.receiveKeys();
+        stored = await this.take(entry);
+      }
+      if (stored === undefined && newAccountKey !== 'unpublished') {
+        const replaceable = getNewest().number - (newAccountKey === 'published' ? 0 : 1);
+        if (readVaultNumber(found) > replaceable)
           throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
-        // A concurrent rotation to the same number sent its key to this device before it wrote the entry.
-        await this.take(entry, await this.#options.receiveKeys());
+        // Fails if another device has replaced the account key.
         await call('Keys.Put', { accountKey });
       }
-      const kept = [...this.#packages.map(encodePackage), ...made]
+      const kept = [...(stored ?? this.#packages).map(encodePackage), ...added]
         .filter(([ref]) => !deleted.includes(ref))
         .slice(-KEPT_MAX);
-      const sealed = await encryptEntry(PACKAGES, encodeJson(kept), keys[0] as VaultKey);
+      const sealed = await encryptEntry(PACKAGES, encodeJson(kept), getNewest());
       try {
         this.#version = await vault.put(PACKAGES, sealed, entry?.version ?? 0);
         this.#packages = kept.map(decodePackage);
@@ -174,6 +189,16 @@ export class OwnPackages {
 export function readVaultNumber(found: ReadonlyMap<string, VaultEntry>): number {
   const packages = found.get(PACKAGES);
   return packages === undefined ? 0 : readKeyNumber(packages.sealed);
+}
+
+/** Whether `packages` is encrypted with a vault key that is missing from `keys` and not older than the newest of them. */
+export async function lacksVaultKey(
+  found: ReadonlyMap<string, VaultEntry>,
+  keys: readonly VaultKey[],
+): Promise<boolean> {
+  const packages = found.get(PACKAGES);
+  if (packages === undefined || readVaultNumber(found) < (keys[0]?.number ?? 1)) return false;
+  return (await decryptEntry(packages, keys)) === undefined;
 }
 
 export function encodePackage({ ref, initKey, leafKey, keyNumber }: OwnPackage): StoredPackage {

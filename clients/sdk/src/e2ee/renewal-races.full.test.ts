@@ -236,29 +236,34 @@ describe('a concurrent change of the vault key', function () {
         assert.deepEqual(await readTexts(device, id), ['Hello']);
     }));
 
-  it('leaves no handover key that opens the old vault key', () =>
-    runRace(async (race) => {
-      const { laptop, phone } = race;
-      // The phone deletes the secret first, so that it needs no second renewal.
-      pauseAt(phone, fromClaim());
-      await race.check(phone);
-      phone.restart();
-      const isClaimed = fromClaim();
-      const pause = await race.renewUntil(
-        (request) => isClaimed(request) && request.names?.join() === 'keys/laptop',
-      );
-      assert.ok(pause.isReached);
-      // The laptop restarts, and sends the keys again after the phone has replaced its handover key.
-      await race.check(phone);
-      laptop.restart();
-      for (let day = 0; day < 14; day++) {
-        for (const device of [laptop, phone]) await race.check(device);
-        race.server.advance(DAY_MS);
-      }
-      const bodies = [...(await decryptRecording(phone, DM)).values()];
-      assert.deepEqual(
-        bodies.flatMap(({ message }) => message?.text?.body ?? []),
-        ['kept'],
-      );
-    }));
+  for (const isInterrupted of [false, true])
+    it(`leaves no handover key that opens the old vault key${isInterrupted ? ' in `sent-keys`' : ''}`, () =>
+      runRace(async (race) => {
+        const { laptop, phone } = race;
+        // The phone deletes the secret first, so that it needs no second renewal.
+        pauseAt(phone, fromClaim());
+        await race.check(phone);
+        phone.restart();
+        let isSent = false;
+        laptop.onHandled = (_, { name }) => void (isSent ||= name === 'keys/phone');
+        const pause = await race.renewUntil(() => isSent);
+        assert.ok(pause.isReached);
+        // The laptop restarts, and sends the keys again after the phone has replaced its handover key.
+        await race.check(phone);
+        laptop.restart();
+        if (isInterrupted) {
+          const resending = pauseAt(laptop, ({ name }) => name === 'keys/phone');
+          await race.check(laptop);
+          assert.ok(resending.isReached);
+        }
+        for (let day = 0; day < 14; day++) {
+          for (const device of isInterrupted ? [phone] : [laptop, phone]) await race.check(device);
+          race.server.advance(DAY_MS);
+        }
+        const bodies = [...(await decryptRecording(phone, DM)).values()];
+        assert.deepEqual(
+          bodies.flatMap(({ message }) => message?.text?.body ?? []),
+          ['kept'],
+        );
+      }));
 });

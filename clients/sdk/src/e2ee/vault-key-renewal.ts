@@ -178,10 +178,10 @@ export class VaultKeyRenewal {
 
   /** The device that created the key may never connect again, and devices without the key cannot read the vault. */
   finish(): Promise<void> {
-    return this.#options.withKeys(async ({ vaultKeys, publicKey }) => {
+    return this.#options.withKeys(async ({ publicKey }) => {
       if (!this.#isUnfinished || this.#isRestored || this.#options.isRotationDue()) return;
       await this.#options.sendKeysToAll();
-      await this.#options.packages.store([], vaultKeys, publicKey);
+      await this.#options.packages.store(publicKey);
     });
   }
 
@@ -213,7 +213,7 @@ export class VaultKeyRenewal {
       const held = new Set((await this.#readPackages()).map(([ref]) => ref));
       const missing = copy.filter(([ref]) => !held.has(ref));
       // The server would otherwise hand out packages again that have been used and deleted.
-      await packages.generate(toAccount(client.me(), secrets), this.#keys, 'all', missing);
+      await packages.generate(toAccount(client.me(), secrets), 'all', missing);
       await this.writeClaim({ keyNumber: this.#newestKeyNumber, timeMs: 0, version });
       await this.#options.check();
     });
@@ -226,13 +226,13 @@ export class VaultKeyRenewal {
   replaceLastPackage(): Promise<void> {
     const { client, packages } = this.#options;
     return this.#options.withKeys((secrets) =>
-      packages.generate(toAccount(client.me(), secrets), secrets.vaultKeys, 'last'),
+      packages.generate(toAccount(client.me(), secrets), 'last'),
     );
   }
 
   deletePackages(refs: readonly string[]): Promise<void> {
-    return this.#options.withKeys(({ vaultKeys, publicKey }) =>
-      this.#options.packages.store([], vaultKeys, publicKey, refs),
+    return this.#options.withKeys(({ publicKey }) =>
+      this.#options.packages.store(publicKey, { deleted: refs }),
     );
   }
 
@@ -255,7 +255,7 @@ export class VaultKeyRenewal {
 
   async #readPackages(): Promise<StoredPackage[]> {
     const { vault, packages } = this.#options;
-    await packages.take((await vault.read(PACKAGES)).get(PACKAGES), this.#keys);
+    await packages.take((await vault.read(PACKAGES)).get(PACKAGES));
     return packages.held.map(encodePackage);
   }
 }

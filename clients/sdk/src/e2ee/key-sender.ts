@@ -1,0 +1,127 @@
+/** Sends the account's secrets to its other devices. */
+import { fromBase64 } from '../media/bytes.ts';
+import { ClientError } from '../protocol/errors.ts';
+import {
+  type DeviceIdentity,
+  type DeviceKey,
+  encryptHandover,
+  type Handover,
+  parseDeviceId,
+  readDeviceKey,
+  type Secrets,
+  toAccount,
+} from './device-keys.ts';
+import type { HandoverKeys } from './handover-keys.ts';
+import { encodeSentKeys, SENT_KEYS } from './sent-keys.ts';
+import type { Bytes, Suite } from './suite.ts';
+import type { Vault, VaultEntry } from './vault.ts';
+import { ignoreConflict, ignorePermanent, replaceEntry, retry } from './vault-retries.ts';
+
+interface KeySenderOptions {
+  readonly vault: Vault;
+  readonly suite: Suite;
+  readonly handover: HandoverKeys;
+  getDevice(): DeviceIdentity;
+  getDeviceKey(): DeviceKey;
+  getSecrets(): Secrets;
+  buildHandover(secrets: Secrets): Handover;
+  /** Returns the entries of the devices that may receive new keys. */
+  listRecipients(): Promise<VaultEntry[]>;
+  addRecipient(deviceId: string): Promise<void>;
+  /** Accepts the keys that other devices have sent, and returns `sent-keys` and this device's `keys/…` entry. */
+  receiveKeys(): Promise<ReadonlyMap<string, VaultEntry>>;
+}
+
+export class KeySender {
+  readonly #options: KeySenderOptions;
+
+  constructor(options: KeySenderOptions) {
+    this.#options = options;
+  }
+
+  /** Adds this device's vault keys to `sent-keys`. Returns the secrets that it sent, and each recipient's public key. */
+  async #writeSentKeys(
+    keyKind: 'handover' | 'device',
+  ): Promise<{ secrets: Secrets; keys: ReadonlyMap<string, Bytes> }> {
+    const own = this.#options.getDevice();
+    const version = (await this.#options.receiveKeys()).get(SENT_KEYS)?.version ?? 0;
+    // Keys that arrive later may exclude a device in this list.
+    const secrets = this.#options.getSecrets();
+    const entries = await this.#options.listRecipients();
+    const keys =
+      keyKind === 'handover'
+        ? await this.#options.handover.findRecipientKeys(toAccount(own.userId, secrets), entries)
+        : new Map(entries.map((entry) => [parseDeviceId(entry), entry.sealed]));
+    keys.delete(own.deviceId);
+    const copies = new Map<string, Bytes>();
+    // The list of conversations is too long to repeat for every device.
+    for (const [deviceId, key] of keys)
+      copies.set(
+        deviceId,
+        await this.#encryptKeys({ ...own, deviceId }, key, secrets, { encrypted: [] }),
+      );
+    // A full vault or a long list of devices must not block a rotation.
+    if (copies.size > 0)
+      await this.#options.vault
+        .put(SENT_KEYS, encodeSentKeys(copies), version)
+        .catch(ignorePermanent);
+    return { secrets, keys };
+  }
+
+  /**
+   * SDKs up to 0.6.0 use only the `keys/…` entries, which concurrent senders overwrite. Each sender therefore checks for
+   * further keys last, and sends those too.
+   */
+  sendToAll(keyKind: 'handover' | 'device' = 'handover'): Promise<void> {
+    const own = this.#options.getDevice();
+    return retry(async () => {
+      const { secrets, keys } = await retry(() => this.#writeSentKeys(keyKind));
+      for (const [deviceId, key] of keys) await this.send({ ...own, deviceId }, key, secrets);
+      const version = (await this.#options.receiveKeys()).get(`keys/${own.deviceId}`)?.version ?? 0;
+      if (this.#options.getSecrets().vaultKeys.length > secrets.vaultKeys.length)
+        throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+      if (keyKind === 'handover') return;
+      // A device whose storage has failed needs this entry after a restart. The version protects a key that just arrived.
+      const ownKey = fromBase64(this.#options.getDeviceKey().publicKey);
+      const sealed = await this.#encryptKeys(own, ownKey, secrets);
+      await this.#options.vault.put(`keys/${own.deviceId}`, sealed, version);
+    });
+  }
+
+  /** Never replaces a `keys/…` entry, which may hold newer keys, and never encrypts to a device's own key. */
+  async sendToMissed(secrets: Secrets): Promise<void> {
+    const own = this.#options.getDevice();
+    const served = new Set((await this.#options.vault.list('keys/')).map(parseDeviceId));
+    for (const entry of await this.#options.listRecipients()) {
+      const device = { ...own, deviceId: parseDeviceId(entry) };
+      if (device.deviceId === own.deviceId || served.has(device.deviceId)) continue;
+      const key = await this.#options.handover.findHandoverKey(
+        toAccount(own.userId, secrets),
+        entry,
+      );
+      if (key === undefined) continue;
+      const sealed = await this.#encryptKeys(device, key, secrets);
+      await this.#options.vault.put(`keys/${device.deviceId}`, sealed, 0).catch(ignoreConflict);
+    }
+  }
+
+  async send(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<void> {
+    await replaceEntry(
+      this.#options.vault,
+      `keys/${device.deviceId}`,
+      await this.#encryptKeys(device, entry, secrets),
+    );
+  }
+
+  /** Also records the device as a recipient. */
+  async #encryptKeys(
+    device: DeviceIdentity,
+    entry: Bytes,
+    secrets: Secrets,
+    change: Partial<Handover> = {},
+  ): Promise<Bytes> {
+    await this.#options.addRecipient(device.deviceId);
+    const handover = { ...this.#options.buildHandover(secrets), ...change };
+    return encryptHandover(device, readDeviceKey(entry), handover, this.#options.suite);
+  }
+}
