@@ -12,6 +12,7 @@ import {
   RestClient,
 } from '../../services/indexes/search/opensearch/rest-client.ts';
 import { parseSearchUrl } from '../../platform/outbound/search-url.ts';
+import { findJava17 } from '../../tools/test/requirements.ts';
 import { JVM_OPTIONS, MAVEN_ENV } from '../jvm-options.ts';
 
 const VERSIONS = { opensearch: '2.19.4', elasticsearch: '8.15.5' } as const;
@@ -50,7 +51,10 @@ export class EngineUnderTest {
       `org.${product}.distribution.integ-test-zip:${product}:${VERSIONS[product]}`,
       this.#directory,
     );
-    const { stderr } = await this.#run('java', '-XshowSettings:properties', '-version');
+    const java = findJava17();
+    if (java === undefined)
+      throw new Error(`${product} needs Java 17: install it or set JAVA_HOME`);
+    const { stderr } = await this.#run(java, '-XshowSettings:properties', '-version');
     this.#javaHome = /java\.home = (.*)/.exec(stderr)?.[1] ?? '';
     const request =
       'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=search -addext subjectAltName=IP:127.0.0.1';

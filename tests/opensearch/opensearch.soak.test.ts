@@ -1,2 +1,2 @@
-// @requires jdk maven openssl
+// @requires java-17 jdk maven openssl
 import './opensearch.full.test.ts';
