@@ -264,6 +264,11 @@ export class DishonestSimulation {
     const { user, deviceId } = device.parts;
     const text = `secret ${this.#server.requests.length}.`;
     const mustEncrypt = this.#known.has(`${user} ${id}`);
+    let readers: Awaited<ReturnType<typeof device.port.readers>>;
+    // A background commit can change the member list while the message is in flight.
+    device.onEncrypted = async () => {
+      readers = await device.port.readers(id);
+    };
     const isSent = await device.write(id, text).then(
       () => true,
       (error: unknown) => {
@@ -278,7 +283,7 @@ export class DishonestSimulation {
     this.#outcome[isSent ? 'encrypted' : 'refused']++;
     if (!isSent) return;
     this.#known.add(`${user} ${id}`);
-    const { commit = 0, current = [] } = (await device.port.readers(id)) ?? {};
+    const { commit = 0, current = [] } = readers ?? {};
     const removed = user === ANA ? this.#removed : [];
     this.#written.push({ id, text, device, commit, showedSpy: current.includes(SPY), removed });
   }
