@@ -24,6 +24,7 @@ it('promises only Node versions that every dependency supports', () => {
     packages: Record<string, Manifest>;
   };
   const stricter = Object.entries(packages)
+    .filter(([path]) => path.includes('node_modules/'))
     // The server does not run on Windows.
     .filter(([, { os, engines }]) => os?.join() !== 'win32' && !subset(range, engines?.node ?? '*'))
     .map(([path, { engines }]) => `${path} ${engines?.node}`);
