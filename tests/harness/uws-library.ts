@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UWS_NODE_VERSION } from '../../tools/node-version.mjs';
-import { installNode } from '../install/node-binary.ts';
+import { installNode } from './node-binary.ts';
 
 const VERSION = '20.57.0';
 const COPY = `@btc-vision/uwebsockets.js@${VERSION}`;

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { installNode } from './node-binary.ts';
+import { installNode } from '../harness/node-binary.ts';
 import { getNetworkSettings, assertChatSurvivesKill } from './running-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

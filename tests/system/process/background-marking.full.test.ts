@@ -14,7 +14,7 @@ import {
   type MarkingState,
 } from '../../../platform/system/background-marking.ts';
 import { UWS_NODE_VERSION } from '../../../tools/node-version.mjs';
-import { installNode } from '../../install/node-binary.ts';
+import { installNode } from '../../harness/node-binary.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';
 import { findRepeatedSeeds } from './random-seeds.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
