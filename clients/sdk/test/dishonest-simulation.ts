@@ -40,7 +40,7 @@ interface SentMessage {
   readonly id: ConversationId;
   readonly text: string;
   readonly device: E2eeDevice;
-  /** The sender's latest commit right after sending, and whether its member list included the spy. */
+  /** The commit that encrypts the message, and whether the sender showed its member list with the spy while sending. */
   readonly commit: number;
   readonly showedSpy: boolean;
   /** The devices that the sender's account had already removed when the message was sent. */
@@ -264,18 +264,16 @@ export class DishonestSimulation {
     const { user, deviceId } = device.parts;
     const text = `secret ${this.#server.requests.length}.`;
     const mustEncrypt = this.#known.has(`${user} ${id}`);
-    let readers: Awaited<ReturnType<typeof device.port.readers>>;
-    // A background commit can change the member list while the message is in flight.
-    device.onEncrypted = async () => {
-      readers = await device.port.readers(id);
+    // A background commit can replace the member list at any moment, so record every list that a client would show.
+    const shown = [device.port.readers(id)];
+    device.onEncryptionChanged = (changed) => {
+      if (changed === id) shown.push(device.port.readers(id));
     };
-    const isSent = await device.write(id, text).then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof ClientError) return false;
-        throw error;
-      },
-    );
+    const sequence = await device.write(id, text).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+    });
+    device.onEncryptionChanged = undefined;
+    const isSent = sequence !== undefined;
     if (this.#server.requests.some((request) => request.includes(text))) {
       if (mustEncrypt) this.#outcome.faults.push(`plaintext: ${deviceId} leaked "${text}"`);
       return;
@@ -283,9 +281,13 @@ export class DishonestSimulation {
     this.#outcome[isSent ? 'encrypted' : 'refused']++;
     if (!isSent) return;
     this.#known.add(`${user} ${id}`);
-    const { commit = 0, current = [] } = readers ?? {};
+    const commit = this.#server.logs.get(id)?.rows[sequence - 1]?.content?.sealed?.mlsEpoch ?? 0;
+    const readers = (await Promise.all(shown)).findLast((each) => each?.commit === commit);
+    if (readers === undefined)
+      this.#outcome.faults.push(`reader: ${deviceId} showed no member list for "${text}"`);
+    const showedSpy = readers?.current.includes(SPY) === true;
     const removed = user === ANA ? this.#removed : [];
-    this.#written.push({ id, text, device, commit, showedSpy: current.includes(SPY), removed });
+    this.#written.push({ id, text, device, commit, showedSpy, removed });
   }
 
   async #checkReaders(spy: E2eeDevice): Promise<void> {

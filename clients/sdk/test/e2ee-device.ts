@@ -65,8 +65,8 @@ export class E2eeDevice {
   onRequest: ((method: string, request: AnyRequest) => Promise<void> | undefined) | undefined;
   /** Called after the server has handled a request. Throw to lose the response. */
   onHandled: ((method: string, request: AnyRequest) => void) | undefined;
-  /** Called after a message has been encrypted, and before it is sent. */
-  onEncrypted: (() => Promise<void>) | undefined;
+  /** Called when a client would refresh the conversation's member list. */
+  onEncryptionChanged: ((id: ConversationId) => void) | undefined;
   /** Replaces the vault's `recovery` entry for this device. */
   #shownRecovery: string | undefined;
   #life = 0;
@@ -160,10 +160,7 @@ export class E2eeDevice {
     let rejection: Reason | undefined;
     let body: Body | undefined;
     for (let tries = 0; tries < TRIES_MAX; tries++) {
-      if (body === undefined) {
-        body = await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
-        if (this.onEncrypted !== undefined) await this.onEncrypted();
-      }
+      body ??= await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
       if (expireAfterMs !== undefined) body = { sealed: { ...body.sealed, expireAfterMs } };
       try {
         const request = { to, clientMessageId: key, body };
@@ -267,7 +264,7 @@ export class E2eeDevice {
       row: (id, sequence): Promise<Message | undefined> =>
         whileAlive(() => server.logs.get(id)?.rows[sequence - 1]),
       keysCame: () => undefined,
-      encryptionChanged: () => undefined,
+      encryptionChanged: (id) => this.onEncryptionChanged?.(id),
       read: (prefix) =>
         whileAlive(() =>
           [...this.storage.values()].filter(({ key }) =>
