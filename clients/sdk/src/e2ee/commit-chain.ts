@@ -4,7 +4,7 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
-import { getReason } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import type { AccountKeys } from './account-keys.ts';
 import { encodeJson } from './device-keys.ts';
 import type { DeviceStore } from './device-store.ts';
@@ -232,6 +232,13 @@ export class CommitChain {
   accept(position: CommitPosition, reached: CommitResult): Promise<void> {
     return this.#queue.run(async () => {
       const ring = await this.#open();
+      const held = ring.getSecret(position.sequence);
+      // The member list would show the other commit's readers.
+      if (
+        held &&
+        toBase64(held) !== toBase64(await this.#options.groups.exportSecret(reached.group))
+      )
+        throw new ClientError('MLS_EPOCH_CONFLICT', 'another commit has the same sequence');
       await this.#recordCommit(ring, position, reached);
       await this.#save(ring);
     });
@@ -372,11 +379,13 @@ export class CommitChain {
       if (findInvitation(row, groups, account) !== undefined || row.previous >= at) break;
       at = row.previous;
     }
+    const last = ring.newest;
     for (const row of rows.reverse()) {
       const reached = await this.#applyCommit(ring, group, row);
       group = reached?.group;
       if (reached !== undefined) await this.#recordCommit(ring, row, reached);
     }
+    this.#notifyIfAdvanced(ring, last);
   }
 
   async #getRow(sequence: Sequence): Promise<CommitRow | undefined> {
@@ -504,7 +513,13 @@ export class CommitChain {
     ring.join(kept.serialize());
     this.#vaultSize = kept.size;
     if (last !== undefined) this.#announceNewReaders(ring, last);
+    this.#notifyIfAdvanced(ring, last);
     return true;
+  }
+
+  /** The next message uses the newest commit, even if the operation that found it fails and saves nothing. */
+  #notifyIfAdvanced(ring: KeyRing, last: GroupHead | undefined): void {
+    if (ring.newest !== last) this.#options.client.encryptionChanged(this.#options.id);
   }
 
   /**
@@ -515,10 +530,13 @@ export class CommitChain {
     const { groups } = this.#options;
     const { newest } = ring;
     if (newest === undefined || newest.commit === last.commit) return;
-    const known = new Set([
-      ...groups.getMembers(groups.decode(fromBase64(last.group))).keys(),
-      ...ring.commits.filter((commit) => commit > last.commit).flatMap((at) => ring.getAdded(at)),
-    ]);
+    const known = new Set(groups.getMembers(groups.decode(fromBase64(last.group))).keys());
+    for (const commit of ring.commits.filter((each) => each > last.commit).reverse()) {
+      const added = ring.getAdded(commit).filter((user) => !known.has(user));
+      // A notice that rests on a user's first appearance would vanish when an earlier commit with that user turns up.
+      if (added.length > 0) ring.recordAdditions(commit, added);
+      for (const user of added) known.add(user);
+    }
     const missed = this.#getMembers(ring, newest.commit).filter((user) => !known.has(user));
     if (missed.length > 0) ring.recordAdditions(newest.commit, missed);
   }

@@ -108,10 +108,14 @@ export class ConversationKeys {
       const isPlain =
         known === undefined ? !(await this.#canBegin(onWait)) : known.encryption !== 'mls';
       if (isPlain) return 'plain';
-      const present = known && (await this.#currentSecret(known));
-      if (present !== undefined) return present;
-      // The cached conversation may be stale, and a commit based on it would fail.
-      return this.#commit(isHeld ? await client.refresh(id) : known);
+      const found =
+        (known && (await this.#currentSecret(known))) ??
+        // The cached conversation may be stale, and a commit based on it would fail.
+        (await this.#commit(isHeld ? await client.refresh(id) : known));
+      // Either step can find a newer commit in the vault, and the member list shows only the newest commit's readers.
+      if (((await this.chain.getLatest())?.sequence ?? 0) > found.commit)
+        throw new ClientError('MLS_EPOCH_CONFLICT', 'a newer commit has arrived');
+      return found;
     }, onWait);
     if (sealer !== undefined) this.#rejectForgedDirect();
     return sealer;
