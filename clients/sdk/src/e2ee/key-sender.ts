@@ -61,10 +61,11 @@ export class KeySender {
         await this.#encryptKeys({ ...own, deviceId }, key, secrets, { encrypted: [] }),
       );
     // A full vault or a long list of devices must not block a rotation.
-    if (copies.size > 0)
-      await this.#options.vault
-        .put(SENT_KEYS, encodeSentKeys(copies), version)
-        .catch(ignorePermanent);
+    const put = (entry: ReadonlyMap<string, Bytes>): Promise<number | undefined> =>
+      this.#options.vault.put(SENT_KEYS, encodeSentKeys(entry), version).catch(ignorePermanent);
+    const isWritten = copies.size > 0 && (await put(copies)) !== undefined;
+    // A removed device may have written the former copies, or be able to open one.
+    if (!isWritten && version > 0) await put(new Map());
     return { secrets, keys };
   }
 

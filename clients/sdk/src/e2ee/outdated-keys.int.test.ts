@@ -12,7 +12,7 @@ import { ClientError } from '../protocol/errors.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, mergeKeys } from './device-keys.ts';
 import { randomBytes } from './suite.ts';
-import { encryptEntry } from './vault.ts';
+import { encryptEntry, Vault } from './vault.ts';
 
 interface Household {
   readonly fixture: E2eeFixture;
@@ -265,6 +265,33 @@ describe('a rotation', () => {
       assert.deepEqual(await readTexts(phone), ['Hello']);
     }),
   );
+});
+
+describe('the `sent-keys` entry', () => {
+  for (const cause of ['no other device remains', 'the new copies do not fit'])
+    it(
+      `keeps no copy from before a removal if ${cause}`,
+      withHousehold(async ({ fixture, laptop }) => {
+        if (cause === 'the new copies do not fit') await fixture.linkDevice(ANA, 'tablet', laptop);
+        await laptop.e2ee.changeKeys();
+        laptop.onRequest = (_, { name, sealed = '' }) =>
+          name === 'sent-keys' && sealed.length > 100
+            ? Promise.reject(new ClientError('QUOTA_EXCEEDED', name))
+            : undefined;
+        await laptop.e2ee.changeKeys(['phone']);
+        assert.equal(atob(fixture.server.vaults.get(ANA)?.get('sent-keys')?.sealed ?? ''), '{}');
+      }),
+    );
+
+  it('is read even if larger entries fill the first page of the response', async () => {
+    const names = ['keys/laptop', 'packages', 'sent-keys'];
+    const vault = new Vault(async <T>(_: string, request: unknown) => {
+      const { pageToken = '' } = request as { pageToken?: string };
+      const [name, next] = names.filter((each) => each > pageToken);
+      return { entries: [{ name, sealed: 'AA==' }], nextPageToken: next && name } as T;
+    });
+    assert.deepEqual([...(await vault.read(...names)).keys()], names);
+  });
 });
 
 describe('a device that is being linked', () => {

@@ -54,12 +54,15 @@ export class Vault {
 
   /** Reads the named entries. Entries that do not exist are omitted from the result. */
   async read(...names: string[]): Promise<Map<string, VaultEntry>> {
-    return parseEntries(await this.#call<VaultResponse>('Keys.GetVault', { names }));
+    const found = new Map<string, VaultEntry>();
+    // The server limits a page's size, so a few large entries can push the others to the next page.
+    await this.#visit({ names }, names.length, (entry) => found.set(entry.name, entry));
+    return found;
   }
 
   async list(prefix: string): Promise<VaultEntry[]> {
     const found: VaultEntry[] = [];
-    await this.#visit(prefix, PAGES_MAX, (entry) => found.push(entry));
+    await this.#visit({ prefix }, PAGES_MAX, (entry) => found.push(entry));
     return found;
   }
 
@@ -67,20 +70,20 @@ export class Vault {
   async listKeyNumbers(prefix: string): Promise<Map<string, number>> {
     const found = new Map<string, number>();
     const add = ({ name, sealed }: VaultEntry): unknown => found.set(name, readKeyNumber(sealed));
-    if (await this.#visit(prefix, ALL_PAGES_MAX, add)) return found;
+    if (await this.#visit({ prefix }, ALL_PAGES_MAX, add)) return found;
     throw new ClientError('QUOTA_EXCEEDED', 'the vault has too many entries to list');
   }
 
   /** Returns false if more pages remain. */
   async #visit(
-    prefix: string,
+    filter: { readonly prefix: string } | { readonly names: readonly string[] },
     pagesMax: number,
     onEntry: (entry: VaultEntry) => unknown,
   ): Promise<boolean> {
     let pageToken = '';
     for (let page = 0; page < pagesMax; page++) {
       const answer = await this.#call<VaultResponse>('Keys.GetVault', {
-        prefix,
+        ...filter,
         ...(pageToken === '' ? {} : { pageToken }),
       });
       for (const entry of parseEntries(answer).values()) onEntry(entry);
