@@ -1,6 +1,6 @@
 // @gate
-// @group sdk
 /** Tests the cache size limit (S12). The oldest data that is not on screen is evicted, and shows up as a gap in the timeline. */
+// This import defines globals that change how devices store keys, so the file cannot share a process with the `sdk` group.
 import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
