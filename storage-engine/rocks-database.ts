@@ -38,6 +38,8 @@ export function loadBinding(): OpenDatabase {
       encoding: 'binary',
       // Ciphertext does not compress.
       compression: 'none',
+      // Existing stores have this layout. Without the option, compaction would copy their large values into the tables.
+      minBlobSize: 2048,
       writeBufferSize: writeBufferBytes,
       // The binding's default is half of the host's cores, whatever the container's limit.
       parallelismThreads: compactionThreads,
