@@ -15,5 +15,10 @@ export function storeEncryptionDefault({ features }: Client): void {
 }
 
 export function useEncryptionDefault(): boolean {
-  return useStore(useClient().features)?.has(FEATURE) ?? preferences.get(KEY) === 'on';
+  return useStore(useClient().features)?.has(FEATURE) ?? readEncryptionDefault();
+}
+
+/** Returns the stored answer. It needs no client, so it also works in the admin console. */
+export function readEncryptionDefault(): boolean {
+  return preferences.get(KEY) === 'on';
 }

@@ -3,7 +3,7 @@ import { formatSignupLink } from '@parley/sdk/internal';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
-import { useEncryptionDefault } from './encryption-default.ts';
+import { readEncryptionDefault, useEncryptionDefault } from './encryption-default.ts';
 import { HttpsNote, PlainHttpNote } from './https-note.tsx';
 import { useSignupPolicy } from './use-signup-policy.ts';
 
@@ -27,6 +27,7 @@ export function ServerInvite({
 }: ServerInviteProps): ReactNode {
   const copy = useCopy();
   const policy = useSignupPolicy();
+  const isEncrypted = useEncryptionDefault();
   if (policy === undefined) return <span className="button primary" aria-hidden="true" />;
   if (policy.mode === 'invite' || (policy.mode === 'open' && isAdmin && hasGroup))
     return isAdmin ? (
@@ -52,7 +53,7 @@ export function ServerInvite({
       <button type="button" className="button primary" onClick={() => copy(link)}>
         {strings.copyInvite}
       </button>
-      <AddressNote />
+      <AddressNote isEncrypted={isEncrypted} />
     </>
   );
 }
@@ -63,7 +64,7 @@ export function AddressNote({
 }: {
   readonly isEncrypted?: boolean;
 }): ReactNode {
-  const needsHttps = useEncryptionDefault() || isEncrypted;
+  const needsHttps = readEncryptionDefault() || isEncrypted;
   if (!LOCALHOST.test(location.hostname)) return needsHttps && <PlainHttpNote />;
   if (!needsHttps) return <p className="note">{strings.thisComputerOnly}</p>;
   return <HttpsNote text={`${strings.localLinkOnly} ${strings.othersNeedHttps}`} />;
