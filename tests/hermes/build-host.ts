@@ -32,9 +32,11 @@ const CRYPTO_SOURCES = [
 const LLVM = '/usr/lib/llvm-19';
 const LIBRARIES = ['libhermesvm.so', 'libfbjni.so', 'libc++_shared.so'];
 
-export const HERMES_VERSION: string = fs
-  .readFileSync(join(PACKAGES, 'react-native/sdks/hermes-engine/version.properties'), 'utf8')
-  .replace(/.*=|\s/gs, '');
+/** The app's packages must be installed first. */
+function readHermesVersion(): string {
+  const file = join(PACKAGES, 'react-native/sdks/hermes-engine/version.properties');
+  return fs.readFileSync(file, 'utf8').replace(/.*=|\s/gs, '');
+}
 
 export interface Host {
   /** The program and its options, up to the scripts. */
@@ -80,7 +82,7 @@ function hashInputs(): string {
 }
 
 async function unpack(folder: string, android: string): Promise<void> {
-  const coordinates = `com.facebook.hermes:hermes-android:${HERMES_VERSION}:aar:release`;
+  const coordinates = `com.facebook.hermes:hermes-android:${readHermesVersion()}:aar:release`;
   const hermes = await fetchArtifact({ coordinates, sha256: HERMES_SHA256 });
   for (const archive of [hermes, await fetchArtifact(FBJNI)]) {
     await run(folder, 'unzip', '-j', archive, 'jni/x86_64/*.so', 'classes.jar');
