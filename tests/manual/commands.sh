@@ -13,6 +13,7 @@ fail() {
   exit 1
 }
 
+date() { system date "$@"; }
 sed() { system sed "$@"; }
 openssl() { system openssl "$@"; }
 
