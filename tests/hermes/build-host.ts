@@ -137,6 +137,8 @@ async function buildProgram(folder: string, jdk: string): Promise<void> {
     'clang++-19',
     // React Native and its modules are built as C++20 in the app.
     ...'-c -w -std=c++20 -stdlib=libc++ -DNDEBUG -include older-libcxx.h'.split(' '),
+    // As in the CMakeLists.txt of react-native-quick-crypto.
+    '-DNCRYPTO_EVP_ONLY=1',
     ...headers.map((path) => `-I${path}`),
     ...['nitro.cpp', `${JSI}/jsi/jsi.cpp`, ...findFiles(SOURCES, '*.cpp')],
     ...findFiles(CRYPTO, 'deps/ncrypto/src/*.cpp', 'deps/simdutf/src/simdutf.cpp'),
