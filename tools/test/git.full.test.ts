@@ -1,7 +1,7 @@
 // @requires git-history
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
@@ -45,6 +45,15 @@ describe('the changed paths', () => {
     const { paths } = readChanges(root, undefined);
     git('branch --unset-upstream');
     assert.ok(paths.includes('old'));
+  });
+
+  it('have no content where a folder, or a link to one, is in place of a file', () => {
+    rmSync(join(root, 'noon'));
+    mkdirSync(join(root, 'noon'));
+    symlinkSync(tmpdir(), join(root, 'link'));
+    const { paths, readAfter } = readChanges(root, 'HEAD');
+    assert.deepEqual(paths, ['first', 'noon', 'renamed', 'link', 'über new']);
+    assert.deepEqual(paths.map(readAfter), [undefined, undefined, 'first', undefined, '']);
   });
 
   it('cannot be read from an unknown base', () => {

@@ -1,6 +1,6 @@
 /** Reads the current commit and the changed paths from git. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Revisions } from './changed-tests.ts';
 
@@ -29,9 +29,14 @@ export function readChanges(root: string, base: string | undefined): Changes {
     base: commit.slice(0, 8),
     paths,
     readBefore: (path) => queryGit(root, 'show', `${commit}:${path}`),
-    readAfter: (path) =>
-      existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : undefined,
+    readAfter: (path) => readRegularFile(join(root, path)),
   };
+}
+
+/** A changed path can also be a submodule, a link to a folder, or a file that a folder replaced. */
+function readRegularFile(path: string): string | undefined {
+  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile();
+  return isFile ? readFileSync(path, 'utf8') : undefined;
 }
 
 function findDefaultBase(root: string): string {
