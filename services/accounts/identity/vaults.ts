@@ -12,6 +12,7 @@ import {
   VAULT_NAMES_MAX,
 } from '../../../core/field-limits.ts';
 import type { DeviceId } from '../../../core/ids.ts';
+import { PACKAGES, usesOlderKey } from '../../../core/portable/vault-entry.ts';
 import type { PgDevices } from './adapters/pg-devices.ts';
 import type { PgVaults } from './adapters/pg-vaults.ts';
 import type { Caller } from './contract.ts';
@@ -46,6 +47,7 @@ export class Vaults {
     if (version < 0) throw badField('version', 'is negative');
     checkSize(sealed, VAULT_ENTRY_BYTES_MAX, 'sealed');
     const deviceId = await this.#findDevice(caller, name);
+    if (name === PACKAGES) await this.#checkKeyIsCurrent(caller, entry);
     const put = { userId: caller.userId, name, sealed, version, deviceId, bytesMax };
     const written = await store.putEntry(put);
     if (written !== undefined) return { version: sealed.length === 0 ? 0 : written };
@@ -78,6 +80,20 @@ export class Vaults {
       bytesMax: PAGE_BYTES_MAX,
     });
     return { entries, nextPageToken: hasMore ? (entries.at(-1)?.name ?? '') : '' };
+  }
+
+  /**
+   * SDKs up to 0.6.0 overwrite `packages` even if another device has just encrypted it with a newer key, which would
+   * destroy the private keys of published key packages. If the entry changes after this check, the write fails anyway.
+   */
+  async #checkKeyIsCurrent(caller: Caller, { name, sealed }: VaultEntry): Promise<void> {
+    const [stored] = (await this.get(caller, { names: [name], prefix: '', pageToken: '' })).entries;
+    if (stored === undefined || !usesOlderKey(sealed, stored.sealed)) return;
+    throw new ParleyError(
+      'VERSION_CONFLICT',
+      'another device has changed the keys: read the new keys, and encrypt the entry with them',
+      { version: stored.version },
+    );
   }
 
   /** Returns the device that the name refers to. The device must belong to the caller. */

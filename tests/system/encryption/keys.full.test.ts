@@ -74,6 +74,24 @@ describe('encryption keys', () => {
     assert.deepEqual(await ready(), [[ann.userId, false]]);
   });
 
+  it('the key packages cannot be overwritten under an older vault key, as SDKs up to 0.6.0 try', async () => {
+    const [ann] = (await users.create(1)) as [Account];
+    const client = byRest(ann);
+    const encryptWith = (keyNumber: number): string => {
+      const entry = Buffer.alloc(40, 1);
+      entry.writeUInt32BE(keyNumber, 1);
+      return toBase64(entry);
+    };
+    for (const name of ['packages', 'c/cnv_talk'])
+      await client.call(putVault, { name, sealed: encryptWith(2) });
+    const older = { name: 'packages', sealed: encryptWith(1), version: 1 };
+    assert.equal(await client.expectRejection(putVault, older), 'VERSION_CONFLICT');
+    await client.call(putVault, { ...older, name: 'c/cnv_talk' });
+    const accepted = [2, 3, 2 ** 32 - 1, 0].map(encryptWith);
+    for (const [i, sealed] of [...accepted, 'AAAA'].entries())
+      await client.call(putVault, { name: 'packages', sealed, version: i + 1 });
+  });
+
   it('the largest vault entry fits every transport, and versions are compared across all of them', async () => {
     const [ann] = (await users.create(1)) as [Account];
     let version = 0;

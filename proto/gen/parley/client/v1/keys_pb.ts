@@ -470,7 +470,8 @@ export const KeysService: GenService<{
    *
    * Errors: `VERSION_CONFLICT` (includes the current `version`), `PAYLOAD_TOO_LARGE` (more than 190 KiB),
    * `QUOTA_EXCEEDED` (the vault is full), `DEVICE_UNKNOWN` (a `device/…` or `keys/…` entry refers to a device that is
-   * not yours). Entries with these prefixes are deleted when their device is removed.
+   * not yours). Entries with these prefixes are deleted when their device is removed. The SDK's `packages` entry also
+   * gets `VERSION_CONFLICT` if the stored entry is encrypted with a newer vault key.
    *
    * @generated from rpc parley.client.v1.KeysService.PutVault
    */
