@@ -17,7 +17,7 @@ import { directConversationId } from '../src/protocol/ids.ts';
 import { newUuid } from '../src/protocol/uuid.ts';
 import type { Reason } from '../../../core/portable/reasons.ts';
 import type { Random } from './random.ts';
-import { type AnyRequest, PACKAGES_MAX, type E2eeServer } from './e2ee-server.ts';
+import type { AnyRequest, E2eeServer } from './e2ee-server.ts';
 import { IMMEDIATE_SCHEDULER, type Scheduler } from './scheduler.ts';
 
 export interface E2eeDeviceOptions {
@@ -103,7 +103,7 @@ export class E2eeDevice {
 
   #begin(): void {
     this.#life++;
-    const { packagesMax = PACKAGES_MAX, replaceUnusedKeys = false } = this.parts;
+    const { packagesMax = this.parts.server.packagesMax, replaceUnusedKeys = false } = this.parts;
     this.e2ee = endToEnd({ packagesMax, replaceUnusedKeys });
     this.port = this.e2ee.connect(this.#client(this.#life));
   }

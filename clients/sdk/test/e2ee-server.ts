@@ -10,9 +10,11 @@ import type {
   Message,
   UserId,
 } from '../src/protocol/contract.ts';
+import { fromBase64 } from '../src/media/bytes.ts';
 import { ClientError } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
 import type { Reason } from '../../../core/portable/reasons.ts';
+import { PACKAGES, usesOlderKey } from '../../../core/portable/vault-entry.ts';
 
 export interface Log {
   readonly id: ConversationId;
@@ -28,7 +30,8 @@ export interface Log {
 }
 
 interface Keys {
-  isClaimed?: boolean;
+  /** The packages that have been handed out. */
+  claimed?: readonly string[];
   accountKey: string;
   packages: string[];
   last: string | undefined;
@@ -97,6 +100,7 @@ export class E2eeServer {
   isOptional = false;
   enforcesRules = true;
   hasForwardSecrecy = false;
+  packagesMax: number = PACKAGES_MAX;
 
   createGroup(number: number, members: readonly UserId[]): Log {
     const id = encodeId(
@@ -271,7 +275,7 @@ export class E2eeServer {
       if (
         keys?.accountKey !== replaceUnusedKey ||
         offer?.sealed !== replaceUnusedKey ||
-        keys.isClaimed
+        keys.claimed !== undefined
       )
         throw createError('VERSION_CONFLICT', 'the keys are in use');
       this.#vault(user).set('unused', { version: offer.version + 1, sealed: accountKey });
@@ -281,7 +285,9 @@ export class E2eeServer {
     if (keys === undefined || replace)
       keys = { accountKey, packages: [], last: undefined, devices: new Set() };
     this.#keys.set(user, keys);
-    keys.packages = [...keys.packages, ...packages].slice(-PACKAGES_MAX);
+    const known = new Set([...keys.packages, ...(keys.claimed ?? [])]);
+    const added = packages.filter((each) => !known.has(each));
+    keys.packages = [...keys.packages, ...added].slice(-this.packagesMax);
     keys.last = lastPackage ?? keys.last;
     keys.devices.add(device);
     return { packages: keys.packages.length };
@@ -301,7 +307,7 @@ export class E2eeServer {
 
   #claim(userId: UserId): unknown {
     const keys = this.#keys.get(userId);
-    if (keys?.packages.length) keys.isClaimed = true;
+    if (keys?.packages[0] !== undefined) keys.claimed = [...(keys.claimed ?? []), keys.packages[0]];
     const taken = keys?.packages.shift() ?? keys?.last;
     if (taken === undefined) throw createError('KEYS_EXHAUSTED', userId);
     return { userId, package: taken };
@@ -320,6 +326,9 @@ export class E2eeServer {
     const vault = this.#vault(user);
     const before = vault.get(name)?.version ?? 0;
     if (before !== version) throw createError('VERSION_CONFLICT', name);
+    const stored = name === PACKAGES ? vault.get(name)?.sealed : undefined;
+    if (stored && sealed && usesOlderKey(fromBase64(sealed), fromBase64(stored)))
+      throw createError('VERSION_CONFLICT', 'an older key');
     if (sealed === undefined) vault.delete(name);
     else vault.set(name, { version: before + 1, sealed });
     if (sealed !== undefined) this.recorded.entries.push({ user, name, sealed });

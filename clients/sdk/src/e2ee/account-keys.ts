@@ -301,8 +301,16 @@ export class AccountKeys {
     if (this.#record?.secrets !== secrets) this.check().catch(() => undefined);
     if (entry === undefined) return { version: 0 };
     if (bytes !== undefined) return { version: entry.version, bytes };
-    if (readKeyNumber(entry.sealed) > this.keyNumber)
+    const number = readKeyNumber(entry.sealed);
+    if (number > this.keyNumber)
       throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
+    // If this device has missed the key of a concurrent rotation, the check locks it before it overwrites the entry.
+    if (number >= this.renewal.oldestKeyNumber) {
+      await this.check();
+      this.#requireUnlocked();
+      const late = await this.decrypt(entry);
+      if (late !== undefined) return { version: entry.version, bytes: late };
+    }
     // The account's keys have been reset since this entry was written.
     return { version: entry.version };
   }
@@ -310,7 +318,7 @@ export class AccountKeys {
   async write(name: string, bytes: Bytes, version: number): Promise<number> {
     // The other devices must receive a new key before anything is encrypted with it.
     if (this.#record?.isChanging) await this.check();
-    const [newest] = this.#getSecrets().vaultKeys;
+    const [newest] = this.#requireUnlocked().vaultKeys;
     if (newest === undefined) throw lockedError();
     return this.#vault.put(name, await encryptEntry(name, bytes, newest), version);
   }
@@ -490,16 +498,15 @@ export class AccountKeys {
     return this.#queue.run(async () => {
       await this.#check();
       if (when === 'if-due' && !this.isRotationDue) return;
-      const secrets = this.#requireUnlocked();
-      const number = (secrets.vaultKeys[0]?.number ?? 0) + 1;
-      const vaultKeys = [{ number, key: toBase64(randomBytes(KEY_BYTES)) }, ...secrets.vaultKeys];
-      const change = {
+      const secrets = addVaultKey(this.#requireUnlocked());
+      await this.#save({
+        secrets,
+        createdKey: secrets.vaultKeys[0],
         isChanging: true,
         isRenewing: undefined,
         isAlone: when === 'alone',
         recipients: [],
-      };
-      await this.#save({ secrets: { ...secrets, vaultKeys }, ...change });
+      });
       await this.#distribute();
     });
   }
@@ -682,6 +689,7 @@ export class AccountKeys {
     this.#setState({ recoveryProblem: undefined, ...this.#recovery.getState(found, false) });
     const keyKind = this.renewal.isEnabled ? 'handover' : 'device';
     await this.#sender.sendToAll(keyKind);
+    if (await this.#supersedeConcurrentKeys()) return this.#distribute();
     const secrets = this.#getSecrets();
     if (this.#record?.isRenewing === true) {
       // A device may have created a recovery key before it received the new vault key.
@@ -695,6 +703,25 @@ export class AccountKeys {
     if (recipients.some((id) => !listed.includes(id))) await this.#sender.sendToAll(keyKind);
     await this.#finishRotation();
     await this.#save({ isChanging: false });
+  }
+
+  /**
+   * Another device may have sent its key to the device that this rotation removes, so a newer key must replace both.
+   * Once is enough, because later senders learn of the removal from `sent-keys`. Returns true if it created that key.
+   */
+  async #supersedeConcurrentKeys(): Promise<boolean> {
+    const { createdKey: created } = this.#getRecord();
+    if (created === undefined) return false;
+    // A scheduled key already loses a tie.
+    const isContested = this.#vaultKeys.some(
+      ({ number, key, renews }) =>
+        key !== created.key && number >= created.number + (renews === undefined ? 0 : 1),
+    );
+    await this.#update(() => ({
+      createdKey: undefined,
+      ...(isContested && { secrets: addVaultKey(this.#getSecrets()), recipients: [] }),
+    }));
+    return isContested;
   }
 
   /** Accepts the keys that other devices have sent, and returns the entries that it read. */
@@ -840,6 +867,12 @@ export class AccountKeys {
       recoveryProblem === before.recoveryProblem;
     if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
+}
+
+function addVaultKey(secrets: Secrets): Secrets {
+  const number = (secrets.vaultKeys[0]?.number ?? 0) + 1;
+  const key = { number, key: toBase64(randomBytes(KEY_BYTES)) };
+  return { ...secrets, vaultKeys: [key, ...secrets.vaultKeys] };
 }
 
 export function lockedError(): ClientError {

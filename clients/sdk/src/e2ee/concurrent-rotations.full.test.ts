@@ -90,8 +90,13 @@ function runInterleaving(seed: number, count: number, isOn: boolean): Promise<vo
       await turns.idle();
       assert.ok(device.isReady, `locked: ${at}`);
       for (const id of chats) assert.deepEqual(await readTexts(device, id), ['Hello'], at);
-      assert.deepEqual(listNewestKeys(device), listNewestKeys(first), at);
       await device.port.stop();
+    }
+    // A device that has just resumed its rotation may have created another key.
+    for (const device of devices) {
+      device.port.online();
+      await turns.idle();
+      assert.deepEqual(listNewestKeys(device), listNewestKeys(first), `seed ${seed}`);
     }
   });
 }

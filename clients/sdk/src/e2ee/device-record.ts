@@ -3,6 +3,7 @@ import type { DeviceKey, Secrets } from './device-keys.ts';
 import type { RenewalRecord } from './handover-keys.ts';
 import type { PackageBatch } from './own-packages.ts';
 import type { RecoveryRecord } from './recovery-keys.ts';
+import type { VaultKey } from './vault.ts';
 
 export interface DeviceRecord {
   readonly deviceKey: DeviceKey;
@@ -16,6 +17,8 @@ export interface DeviceRecord {
    * sent to any other device.
    */
   readonly isAlone?: boolean;
+  /** The key that the current rotation created, until the rotation has checked for concurrent keys. */
+  readonly createdKey?: VaultKey | undefined;
   /** The keys that this device last published to the server, and the time it published them. */
   readonly told?: { readonly name: string; readonly timeMs: number };
   /** Devices that have been removed. Keys are never sent to them, even if the server keeps or restores their entries. */

@@ -32,6 +32,9 @@ interface KeySenderOptions {
   receiveKeys(): Promise<ReadonlyMap<string, VaultEntry>>;
 }
 
+/** The copies of all devices must fit one entry, however old the account is. The `keys/…` entries hold the rest. */
+const COPIED_MAX = 12;
+
 export class KeySender {
   readonly #options: KeySenderOptions;
 
@@ -54,12 +57,15 @@ export class KeySender {
         : new Map(entries.map((entry) => [parseDeviceId(entry), entry.sealed]));
     keys.delete(own.deviceId);
     const copies = new Map<string, Bytes>();
-    // The list of conversations is too long to repeat for every device.
+    const { revoked = [], retiredRecovery = [] } = this.#options.buildHandover(secrets);
+    const recent: Partial<Handover> = {
+      vaultKeys: secrets.vaultKeys.slice(0, COPIED_MAX),
+      revoked: revoked.slice(-COPIED_MAX),
+      retiredRecovery: retiredRecovery.slice(-COPIED_MAX),
+      encrypted: [],
+    };
     for (const [deviceId, key] of keys)
-      copies.set(
-        deviceId,
-        await this.#encryptKeys({ ...own, deviceId }, key, secrets, { encrypted: [] }),
-      );
+      copies.set(deviceId, await this.#encryptKeys({ ...own, deviceId }, key, secrets, recent));
     // A full vault or a long list of devices must not block a rotation.
     const put = (entry: ReadonlyMap<string, Bytes>): Promise<number | undefined> =>
       this.#options.vault.put(SENT_KEYS, encodeSentKeys(entry), version).catch(ignorePermanent);

@@ -3,58 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ANA, BO } from '../../test/client-fixture.ts';
 import type { E2eeDevice } from '../../test/e2ee-device.ts';
-import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
+import { DM, readTexts } from '../../test/e2ee-fixture.ts';
+import { decryptRecording } from '../../test/e2ee-forensics.ts';
+import { type Household, readRecord, runBefore, withHousehold } from '../../test/e2ee-household.ts';
 import { type AnyRequest, PACKAGES_MAX } from '../../test/e2ee-server.ts';
-import { createRandom } from '../../test/random.ts';
-import { SeededScheduler } from '../../test/scheduler.ts';
 import { toBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
-import type { DeviceRecord } from './device-record.ts';
 import { encodeJson, mergeKeys } from './device-keys.ts';
 import { randomBytes } from './suite.ts';
 import { encryptEntry, Vault } from './vault.ts';
-
-interface Household {
-  readonly fixture: E2eeFixture;
-  readonly turns: SeededScheduler;
-  /** The laptop and the phone are Ana's. */
-  readonly laptop: E2eeDevice;
-  readonly phone: E2eeDevice;
-  readonly bo: E2eeDevice;
-}
-
-function withHousehold(test: (household: Household) => Promise<void>): () => Promise<void> {
-  return () => {
-    const turns = new SeededScheduler(createRandom(1));
-    return turns.run(async () => {
-      const fixture = new E2eeFixture(turns);
-      const laptop = await fixture.startReadyDevice(ANA, 'laptop');
-      const bo = await fixture.startReadyDevice(BO, 'bo');
-      const phone = await fixture.linkDevice(ANA, 'phone', laptop);
-      await turns.idle();
-      await test({ fixture, turns, laptop, phone, bo });
-    });
-  };
-}
-
-/** Runs the action just before the server handles the device's first request that matches. */
-function runBefore(
-  device: E2eeDevice,
-  matches: (request: AnyRequest) => boolean,
-  action: () => Promise<unknown>,
-): Promise<void> {
-  return new Promise((resolve, reject) => {
-    device.onRequest = (_, request) => {
-      if (!matches(request)) return undefined;
-      device.onRequest = undefined;
-      return action().then(() => resolve(), reject);
-    };
-  });
-}
-
-function readRecord({ storage }: E2eeDevice): DeviceRecord {
-  return storage.get('e2ee/account')?.value as DeviceRecord;
-}
 
 describe('a running device whose keys were reset', () => {
   for (const kind of ['DM', 'group'])
@@ -102,8 +59,23 @@ describe('a device that adds key packages while another device changes the keys'
 });
 
 describe('two devices that rotate the keys at once', () => {
+  /** Stops the device with a new key that it has not sent yet. The key sorts first, so it wins a tie. */
+  async function interruptRotation(device: E2eeDevice): Promise<void> {
+    await device.port.stop();
+    const { secrets = assert.fail(), ...record } = readRecord(device);
+    const vaultKeys = [{ number: 2, key: `${'+'.repeat(42)}A=` }, ...secrets.vaultKeys];
+    const value = { ...record, secrets: { ...secrets, vaultKeys }, isChanging: true };
+    device.storage.set('e2ee/account', { key: ['e2ee', 'account'], value });
+  }
+
+  async function resumeRotation(device: E2eeDevice): Promise<void> {
+    device.restart();
+    await device.start();
+    await device.until(() => !readRecord(device).isChanging);
+  }
+
   it(
-    'receive both keys',
+    'receive both keys, and a newer one',
     withHousehold(async ({ turns, laptop, phone }) => {
       const rotating = runBefore(
         laptop,
@@ -116,8 +88,31 @@ describe('two devices that rotate the keys at once', () => {
       for (const device of [laptop, phone])
         assert.deepEqual(
           readRecord(device).secrets?.vaultKeys.map(({ number }) => number),
-          [2, 2, 1],
+          [3, 2, 2, 1],
         );
+    }),
+  );
+
+  it(
+    'exclude a removed device, although the other device has just sent its key to it',
+    withHousehold(async ({ fixture, turns, laptop, phone }) => {
+      const thief = await fixture.linkDevice(ANA, 'thief', laptop);
+      await laptop.write(DM, 'before');
+      await interruptRotation(phone);
+      const rotating = runBefore(
+        laptop,
+        ({ prefix }) => prefix === 'device/',
+        () => resumeRotation(phone),
+      );
+      await Promise.all([rotating, laptop.e2ee.changeKeys(['thief'])]);
+      await phone.write(DM, 'after');
+      await turns.idle();
+      const stolen = [...(await decryptRecording(thief, DM)).values()];
+      assert.deepEqual(
+        stolen.map(({ message }) => message?.text?.body),
+        ['before'],
+      );
+      assert.deepEqual(await readTexts(laptop), ['before', 'after']);
     }),
   );
 
@@ -129,17 +124,9 @@ describe('two devices that rotate the keys at once', () => {
     it(
       `lose no message if one finishes just before the other stores ${step}`,
       withHousehold(async ({ turns, laptop, phone, bo }) => {
-        // The phone resumes an interrupted rotation. Its key sorts first, so the phone encrypts with it.
-        await phone.port.stop();
-        const { secrets = assert.fail(), ...record } = readRecord(phone);
-        const key = { number: 2, key: `${'+'.repeat(42)}A=` };
-        const vaultKeys = [key, ...secrets.vaultKeys];
-        const value = { ...record, secrets: { ...secrets, vaultKeys }, isChanging: true };
-        phone.storage.set('e2ee/account', { key: ['e2ee', 'account'], value });
+        await interruptRotation(phone);
         const writing = runBefore(laptop, matches, async () => {
-          phone.restart();
-          await phone.start();
-          await phone.until(() => !readRecord(phone).isChanging);
+          await resumeRotation(phone);
           await bo.write(DM, 'Hello');
         });
         await Promise.all([writing, laptop.e2ee.changeKeys()]);
@@ -158,6 +145,7 @@ describe('a vault key that a concurrent sender has overwritten in `keys/…`', (
   async function overwriteKey(
     { fixture, laptop, phone, bo }: Household,
     lost: readonly string[],
+    sender = bo,
   ): Promise<unknown> {
     const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
     let packages: unknown;
@@ -166,9 +154,9 @@ describe('a vault key that a concurrent sender has overwritten in `keys/…`', (
       ({ name }) => name === 'sent-keys',
       async () => {
         await phone.e2ee.changeKeys();
+        await sender.write(DM, 'Hello');
         await phone.port.stop();
         for (const name of lost) vault.delete(name);
-        await bo.write(DM, 'Hello');
         packages = vault.get('packages');
       },
     );
@@ -182,6 +170,23 @@ describe('a vault key that a concurrent sender has overwritten in `keys/…`', (
     withHousehold(async (household) => {
       await overwriteKey(household, ['keys/laptop']);
       assert.deepEqual(await readTexts(household.laptop), ['Hello']);
+    }),
+  );
+
+  it(
+    "holds the message of a device that has no copy of it, instead of overwriting the chat's secrets",
+    withHousehold(async (household) => {
+      const { fixture, turns, laptop, phone } = household;
+      const vault = fixture.server.vaults.get(ANA) ?? assert.fail();
+      await overwriteKey(household, ['keys/laptop', 'sent-keys'], phone);
+      const secrets = vault.get(`c/${DM}`) ?? assert.fail();
+      const writing = laptop.write(DM, 'from the laptop');
+      await turns.idle();
+      assert.equal(vault.get(`c/${DM}`), secrets);
+      phone.restart();
+      await phone.e2ee.approve((await laptop.e2ee.link()).code);
+      await writing;
+      assert.deepEqual(await readTexts(laptop), ['Hello', 'from the laptop']);
     }),
   );
 
@@ -282,6 +287,27 @@ describe('the `sent-keys` entry', () => {
         assert.equal(atob(fixture.server.vaults.get(ANA)?.get('sent-keys')?.sealed ?? ''), '{}');
       }),
     );
+
+  it(
+    'still carries the newest key after a thousand removals',
+    withHousehold(async ({ fixture, laptop, phone }) => {
+      for (const name of ['tablet', 'desktop']) await fixture.linkDevice(ANA, name, laptop);
+      const { secrets = assert.fail(), ...record } = readRecord(laptop);
+      const later = Array.from({ length: 1000 }, (_, i) => ({
+        number: i + 2,
+        key: toBase64(randomBytes(32)),
+      }));
+      const vaultKeys = mergeKeys(later, secrets.vaultKeys);
+      const revoked = later.map(({ number }) => `dev_${String(number).padStart(26, '0')}`);
+      const value = { ...record, secrets: { ...secrets, vaultKeys }, revoked };
+      laptop.storage.set('e2ee/account', { key: ['e2ee', 'account'], value });
+      laptop.restart();
+      await laptop.e2ee.changeKeys();
+      fixture.server.vaults.get(ANA)?.delete('keys/phone');
+      await laptop.write(DM, 'Hello');
+      assert.deepEqual(await readTexts(phone), ['Hello']);
+    }),
+  );
 
   it('is read even if larger entries fill the first page of the response', async () => {
     const names = ['keys/laptop', 'packages', 'sent-keys'];

@@ -3,6 +3,7 @@
  * before the packages are uploaded, so that every device can join any group that the account is added to. The exception
  * is `DeviceRecord.firstPackages`.
  */
+import { PACKAGES } from '../../../../core/portable/vault-entry.ts';
 import type { HostPort } from '../host.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
@@ -14,6 +15,7 @@ import {
   type Call,
   decryptEntry,
   encryptEntry,
+  getRotatedKeyNumber,
   readKeyNumber,
   type Vault,
   type VaultEntry,
@@ -21,11 +23,16 @@ import {
 } from './vault.ts';
 import { ignoreConflict } from './vault-retries.ts';
 
-export const PACKAGES = 'packages';
+export { PACKAGES };
+
 /** How long a key package can be claimed for. Each device creates new packages well before they expire. */
 const GOOD_MS: number = 2 * 365 * DAY_MS;
 /** By the time a package is dropped, all devices know about the claim that used it. */
-const KEPT_MAX = 300;
+const OUTDATED_MAX = 300;
+/** SDKs up to 0.6.0 read only one page, which must fit all packages and the account's other large entries. */
+const CURRENT_MAX = 400;
+/** The server ignores a repeated package for a day after it was claimed. */
+const REUSE_MS = 3_600_000;
 const TRIES_MAX = 5;
 
 export interface OwnPackage extends PackageKeys {
@@ -79,6 +86,8 @@ export class OwnPackages {
   #packages: readonly OwnPackage[] = [];
   /** The version of the vault entry that the packages were read from. */
   #version = 0;
+  /** The batch of a failed attempt. A new batch for each retry would displace the keys of published packages. */
+  #unpublished: { purpose: string; timeMs: number; batch: PackageBatch } | undefined;
 
   constructor(options: OwnPackagesOptions) {
     this.#options = options;
@@ -115,7 +124,16 @@ export class OwnPackages {
     const [newest] = this.#options.getKeys();
     if (newest === undefined) return;
     const count = which === 'all' ? this.#options.packagesMax : which === 'last' ? 0 : undefined;
-    const { request, privateKeys } = await this.createBatch(account, newest.number, count);
+    const purpose = `${which} ${newest.number} ${toBase64(account.publicKey)}`;
+    const timeMs = this.#options.host.nowMs();
+    const failed = this.#unpublished;
+    const attempt =
+      failed?.purpose === purpose && Math.abs(timeMs - failed.timeMs) < REUSE_MS
+        ? failed
+        : { purpose, timeMs, batch: await this.createBatch(account, newest.number, count) };
+    // A last-resort package that may have been handed out is no replacement.
+    this.#unpublished = which === 'last' ? undefined : attempt;
+    const { request, privateKeys } = attempt.batch;
     await this.store(request.accountKey, {
       added: [...restored, ...privateKeys],
       ...(which === 'reset' && { newAccountKey: 'unpublished' }),
@@ -124,9 +142,15 @@ export class OwnPackages {
       ...request,
       ...(which === 'reset' ? { replace: true } : {}),
     });
-    // A concurrent reset may have overwritten the entry, although the server kept this account key.
-    if (which === 'reset')
-      await this.store(request.accountKey, { newAccountKey: 'published' }).catch(ignoreConflict);
+    this.#unpublished = undefined;
+    // In the meantime, a concurrent reset may have overwritten the entry, or other batches may have displaced this one.
+    const stored = await this.take((await this.#options.vault.read(PACKAGES)).get(PACKAGES));
+    const refs = new Set(stored?.map(({ ref }) => toBase64(ref)));
+    if (privateKeys.every(([ref]) => refs.has(ref))) return;
+    await this.store(request.accountKey, {
+      added: privateKeys,
+      ...(which === 'reset' && { newAccountKey: 'published' }),
+    }).catch(ignoreConflict);
   }
 
   async createBatch(
@@ -170,9 +194,12 @@ export class OwnPackages {
         // Fails if another device has replaced the account key.
         await call('Keys.Put', { accountKey });
       }
-      const kept = [...(stored ?? this.#packages).map(encodePackage), ...added]
-        .filter(([ref]) => !deleted.includes(ref))
-        .slice(-KEPT_MAX);
+      const replaced = new Set([...deleted, ...added.map(([ref]) => ref)]);
+      const former = (stored ?? this.#packages).map(encodePackage);
+      const kept = dropOldest(
+        [...former.filter(([ref]) => !replaced.has(ref)), ...added],
+        getRotatedKeyNumber(this.#options.getKeys()),
+      );
       const sealed = await encryptEntry(PACKAGES, encodeJson(kept), getNewest());
       try {
         this.#version = await vault.put(PACKAGES, sealed, entry?.version ?? 0);
@@ -183,6 +210,15 @@ export class OwnPackages {
       }
     }
   }
+}
+
+/** The server hands out the outdated packages until a rotation succeeds, so its failed attempts must not displace them. */
+function dropOldest(packages: readonly StoredPackage[], rotatedKeyNumber: number): StoredPackage[] {
+  const isOutdated = ([, , , keyNumber]: StoredPackage): boolean => keyNumber < rotatedKeyNumber;
+  return [
+    ...packages.filter(isOutdated).slice(-OUTDATED_MAX),
+    ...packages.filter((each) => !isOutdated(each)).slice(-CURRENT_MAX),
+  ];
 }
 
 /** Returns the number of the vault key that encrypts `packages`, or 0 if there is no such entry. */

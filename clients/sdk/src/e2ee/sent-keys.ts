@@ -1,5 +1,5 @@
 /**
- * The `sent-keys` entry holds a copy of every device's `keys/…` entry. A sender cannot read the `keys/…` entries that it
+ * The `sent-keys` entry holds the recent part of every device's `keys/…` entry. A sender cannot read the entries that it
  * overwrites, so concurrent senders can erase each other's vault keys there. It can read its own copy in `sent-keys`, and
  * replaces all copies in one versioned write, so this entry accumulates the keys of all senders.
  */

@@ -4,11 +4,19 @@
  *
  *   `1` (1) · vault key number (4) · nonce (12) · AES-256-GCM; bound to the entry's name
  */
+import {
+  readKeyNumber,
+  VAULT_ENTRY_VERSION as VERSION,
+  VAULT_HEAD_BYTES as HEAD_BYTES,
+  VAULT_NONCE_BYTES as NONCE_BYTES,
+} from '../../../../core/portable/vault-entry.ts';
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { Bytes } from './suite.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { MethodCall } from '../protocol/server-calls.ts';
+
+export { readKeyNumber };
 
 export interface VaultKey {
   readonly number: number;
@@ -29,9 +37,6 @@ export interface VaultEntry {
 
 export type Call = <T>(...call: MethodCall) => Promise<T>;
 
-const VERSION = 1;
-const NONCE_BYTES = 12;
-const HEAD_BYTES: number = 1 + 4 + NONCE_BYTES;
 /** The maximum number of pages to fetch when listing entries. Real accounts never exceed this limit. */
 const PAGES_MAX = 100;
 const ALL_PAGES_MAX = 10_000;
@@ -116,12 +121,6 @@ export async function encryptEntry(name: string, open: Bytes, key: VaultKey): Pr
   head.set(nonce, HEAD_BYTES - NONCE_BYTES);
   const cipher = await createCipher(fromBase64(key.key));
   return concatBytes([head, await cipher.seal(open, nonce, new TextEncoder().encode(name))]);
-}
-
-/** Returns the number of the vault key that encrypted the entry, or 0 if the entry is too short. */
-export function readKeyNumber(sealed: Bytes): number {
-  if (sealed.length < HEAD_BYTES) return 0;
-  return new DataView(sealed.buffer, sealed.byteOffset).getUint32(1);
 }
 
 /** Returns the number of the newest key that excluded a device, or 0 if there are no keys. */
