@@ -25,7 +25,12 @@ describe('the WebSocket port', () => {
   let running: RunningGateway;
   let webSockets: WsTransport;
 
-  async function open(port: number, uws = NOT_INSTALLED, isOffered = true): Promise<FastPort> {
+  async function open(
+    port: number,
+    uws = NOT_INSTALLED,
+    isOffered = true,
+    webSocketUrl = '',
+  ): Promise<FastPort> {
     running = runGateway();
     const { gateway, addresses } = running;
     const transport = new WsTransport(gateway, addresses);
@@ -48,7 +53,7 @@ describe('the WebSocket port', () => {
       limits: DEFAULT_LIMITS,
       tls: undefined,
       idleTimeoutMs: 65_000,
-      webSocketUrl: '',
+      webSocketUrl,
       log,
     });
     ends.push(() => opened.stop());
@@ -57,6 +62,14 @@ describe('the WebSocket port', () => {
 
   afterEach(async () => {
     for (const end of ends.splice(0)) await end();
+  });
+
+  it('warns about a configured WebSocket URL only if an installed library cannot be used', async () => {
+    const url = 'ws://127.0.0.1:8080/v1/ws';
+    await open(0, NOT_INSTALLED, false, url);
+    assert.match(logged.pop() ?? '', /^info: .*PARLEY_WEB_SOCKET_URL must point/);
+    await open(0, { ...NOT_INSTALLED, isInstalled: true }, false, url);
+    assert.match(logged.pop() ?? '', /^warn: .*PARLEY_WEB_SOCKET_URL must point/);
   });
 
   it('is served without uWebSockets.js if it was configured, so that its address keeps working', async () => {

@@ -111,8 +111,9 @@ async function serveWithWs(
   const { host, port, log, webSockets, idleTimeoutMs, tls, sharedPort } = options;
   if (port === 0) {
     const words = 'serving WebSockets with the ws library on the HTTP port';
-    if (options.webSocketUrl === '') log[level](words, { whyNot });
-    else log.warn(`${words}: PARLEY_WEB_SOCKET_URL must point to that port`, { whyNot });
+    const hint =
+      options.webSocketUrl === '' ? '' : ': PARLEY_WEB_SOCKET_URL must point to that port';
+    log[level](words + hint, { whyNot });
     return { whyNot, port: 0, countNodeTlsConnections: () => 0, stop: () => undefined };
   }
   const admitSocket = (port: PortSockets): boolean => options.acceptor.admitSocket(port);
