@@ -63,6 +63,9 @@ function describeLimit({ steps, best, next }: Verdict): string[] {
     next === undefined
       ? 'The largest step passed. Add larger steps to USERS to find the limit.'
       : describeStep(leads[next.outcome], next),
+    ...(best === undefined && next?.outcome === 'failed'
+      ? ['Repeat the run with smaller steps.']
+      : []),
     ...steps
       .filter(({ users, outcome }) => outcome !== 'passed' && users < (best?.users ?? 0))
       .map((step) => describeStep('Repeat the run, because a smaller step did not pass:', step)),
@@ -140,7 +143,9 @@ function renderChart({ settings, steps, best }: Verdict): string {
   const toPoints = (getY: (step: Step) => number | undefined): Series['points'] =>
     steps.flatMap((step) => {
       const y = getY(step);
-      return y === undefined || step.outcome === 'incomplete' ? [] : [{ x: step.users, y }];
+      return y === undefined || step.outcome === 'incomplete'
+        ? []
+        : [{ x: step.users, y: Math.ceil(y) }];
     });
   return drawChart({
     title: 'Delivery latency by online users',

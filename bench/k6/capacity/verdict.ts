@@ -123,9 +123,9 @@ function decideOutcome(
   const generator = describeSocketLimit(parts, periods) ?? describeLag(parts, failing);
   if (generator !== undefined) return { outcome: 'generator', reasons: [...reasons, generator] };
   const lagMs = findMax(failing.map((period) => period.lagMs)) ?? 0;
-  if (lagMs >= settings.DELIVERY_P99_MS * GENERATOR_LAG_SHARE)
+  if (failing.every((period) => mayPassWithoutLag(settings, period)))
     reasons.push(
-      `k6 also ran ${formatMs(lagMs)} late (P99), so repeat the run with more CPU for k6.`,
+      `k6 also ran ${formatMs(Math.ceil(lagMs))} late (P99), so repeat the run with more CPU for k6.`,
     );
   return { outcome: 'failed', reasons: [...reasons, ...describeCauses(periods)] };
 }
@@ -138,6 +138,13 @@ function listUnfinished(parts: readonly Part[], periods: readonly MergedPeriod[]
 
 function isSlow({ DELIVERY_P99_MS }: Settings, { minute, p99Ms = 0 }: MergedPeriod): boolean {
   return minute > 0 && p99Ms > DELIVERY_P99_MS;
+}
+
+function mayPassWithoutLag(settings: Settings, period: MergedPeriod): boolean {
+  const { p99Ms = 0, lagMs = 0 } = period;
+  if (describeErrors(settings, [period]).length > 0) return false;
+  const { DELIVERY_P99_MS: limitMs } = settings;
+  return lagMs >= Math.max(limitMs, p99Ms - limitMs) * GENERATOR_LAG_SHARE;
 }
 
 function describeLatency(settings: Settings, periods: readonly MergedPeriod[]): string[] {
@@ -201,7 +208,7 @@ function describeLag(
   );
   const lagMs = Math.max(...lags);
   const where = parts.length > 1 ? ` in part ${parts[lags.indexOf(lagMs)]?.part}` : '';
-  return `k6 itself ran ${formatMs(lagMs)} late (P99)${where}. Give k6 more CPU and HOLDERS, or add parts.`;
+  return `k6 itself ran ${formatMs(Math.ceil(lagMs))} late (P99)${where}. Give k6 more CPU and HOLDERS, or add parts.`;
 }
 
 function nameParts(parts: readonly Part[]): string {

@@ -72,11 +72,13 @@ async function supervise(context: RunContext, loads: readonly CommunityLoad[]): 
 
 function logProgress(settings: Settings, { period, latency }: Entry): void {
   const { step = 0, minute = 0 } = listPeriods(settings)[period] ?? {};
-  if (exec.vu.idInTest !== 1 || minute === 0) return;
+  if (exec.vu.idInTest !== 1) return;
   const users = formatNumber(settings.USERS[step] ?? 0);
   const p99 = formatMs(getQuantileMs(latency, 0.99));
+  const progress =
+    minute === 0
+      ? 'warm-up finished'
+      : `minute ${minute} of ${settings.MINUTES}: P99 ${p99} in a sample of the users`;
   // oxlint-disable-next-line no-console
-  console.info(
-    `${users} users, minute ${minute} of ${settings.MINUTES}: P99 ${p99} in the first VU`,
-  );
+  console.info(`${users} users, ${progress}`);
 }
