@@ -2,6 +2,10 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { getBucket } from '../../bench/load/histogram.ts';
 
+interface VerdictModule {
+  createVerdict(parts: object[]): { next: { outcome: string; reasons: string[] } };
+}
+
 const SETTINGS = {
   USERS: [100],
   MINUTES: 1,
@@ -13,12 +17,13 @@ const SETTINGS = {
 };
 
 describe('the verdict on a step in which the server was too slow', () => {
-  let createVerdict: (parts: object[]) => { next: { outcome: string; reasons: string[] } };
+  let script: VerdictModule;
   before(async () => {
     // The scripts read k6's environment when they load.
     Reflect.set(globalThis, '__ENV', {});
     try {
-      ({ createVerdict } = await import(import.meta.resolve('../../bench/k6/capacity/verdict.ts')));
+      const url = import.meta.resolve('../../bench/k6/capacity/verdict.ts');
+      script = (await import(url)) as VerdictModule;
     } finally {
       Reflect.deleteProperty(globalThis, '__ENV');
     }
@@ -33,7 +38,7 @@ describe('the verdict on a step in which the server was too slow', () => {
       lag: { [getBucket(lagMs * 1000)]: 1 },
     };
     const part = { settings: SETTINGS, virtualUsers: 1, problems: [], periods: [warmUp, minute] };
-    const { outcome, reasons } = createVerdict([part]).next;
+    const { outcome, reasons } = script.createVerdict([part]).next;
     assert.equal(outcome, 'failed');
     return reasons.join(' ').includes('more CPU for k6');
   }
