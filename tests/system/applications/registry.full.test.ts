@@ -188,7 +188,7 @@ describe('managing applications', () => {
   it('gives advice until the built-in application is tightened', async () => {
     assert.match(
       await getAdvice(),
-      /^Sign-up is open .*\n(Unsafe JWT settings in application acme: .*\n?){2}$/,
+      /^The key file .*\nSign-up is open .*\n(Unsafe JWT settings in application acme: .*\n?){2}$/,
     );
     await f.openBuiltIn();
     assert.match(await getAdvice(), /parley app tighten/);

@@ -341,12 +341,14 @@ class Oracle {
         after.fixed['sender'] !== reference.fixed['sender']);
     const isComplete = this.#checkFiles(place, messages, isEditedHere || isUneditable);
     const parts = select(messages, (message) => message?.parts);
-    // A file that the export dropped is not a change that an edit would have to deliver.
-    const isInExport = (wanted: string): boolean =>
-      reference.files.some(({ identity }) => identity === wanted);
+    // An edit would not deliver a dropped file or a new name. In Mattermost, another name is another file.
+    const identify = ({ identity, digest }: StoredFile): string | undefined =>
+      this.#evidence.summary.kind === 'mattermost' ? identity : digest;
+    const isInExport = (wanted: string | undefined): boolean =>
+      reference.files.some((file) => identify(file) === wanted);
     const describe = (message: StoredMessage | undefined) => [
       message?.parts,
-      message?.files.map(({ identity }) => identity).filter(isInExport),
+      message?.files.map(identify).filter(isInExport),
       message?.namedFiles,
     ];
     if (isEditedHere) {
