@@ -68,7 +68,9 @@ describe('accounts copied to another PostgreSQL', () => {
     };
     const accountKey = Buffer.alloc(32, 7).toString('base64');
     assert.equal(await put('keys', { accountKey, packages: ['AAEC'] }), 200);
-    const entry = { name: `device/${tokens.deviceId}`, sealed: 'AAED' };
+    // A linked device's entry has a key and a signature.
+    const sealed = Buffer.alloc(32 + 64, 3).toString('base64');
+    const entry = { name: `device/${tokens.deviceId}`, sealed };
     assert.equal(await put('keys/vault', entry), 200);
     const [status, output] = copy({ PARLEY_POSTGRES_URL: url });
     assert.equal(status, 1, 'a running server keeps its accounts');
