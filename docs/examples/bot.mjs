@@ -27,7 +27,7 @@ const me = await call('PUT /v1/bots/me/commands', { commands });
 const { webSocketUrl } = await call('GET /v1/meta');
 const socket = new WebSocket(webSocketUrl, 'parley.v1.json');
 socket.onopen = () => socket.send(JSON.stringify({ id: 1, hello: { token } }));
-socket.onclose = ({ reason }) => console.log('The connection ended. Start the bot again.', reason);
+socket.onclose = ({ reason }) => console.log('ended', reason);
 socket.onmessage = ({ data }) => {
   for (const frame of [JSON.parse(data)].flat()) {
     if (frame.ready) console.log(me.username, 'is connected');
