@@ -151,8 +151,10 @@ describe('a node that stores only some shards', () => {
     const { timeMs } = await createBackup({ node, backups });
     await createBackup({ node, backups });
     const target = node.at(join(root, 'earlier'));
-    const { untilMs } = await restoreBackup({ node: target, backups, atMs: timeMs + 1, log });
-    assert.ok(untilMs <= timeMs);
+    // A whole second would select the later backup by its listed time.
+    const atMs = timeMs + (timeMs % 1000 === 999 ? 2 : 1);
+    const { untilMs } = await restoreBackup({ node: target, backups, atMs, log });
+    assert.ok(untilMs <= timeMs, `restored to ${untilMs}, after the backup at ${timeMs}`);
   });
 
   it('is not restored over a data directory that has data', async () => {
