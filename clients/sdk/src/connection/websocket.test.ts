@@ -9,6 +9,7 @@ class FakeSocket {
   onmessage: ((event: never) => void) | null = null;
   onclose: ((event: never) => void) | null = null;
   onerror: ((event: never) => void) | null = null;
+  readyState = 1;
   readonly sent: string[] = [];
   closedWith: number | undefined;
   readonly url: string;
@@ -100,6 +101,15 @@ describe('WebSocket transport', () => {
     silent.socket.onclose?.({ code: 1000 } as never);
     assert.deepEqual(silent.closed, []);
     assert.equal(silent.socket.closedWith, 1000);
+  });
+
+  it('sends nothing during the closing handshake, and still reports the server’s close code', () => {
+    const { socket, closed, connection } = openSocket();
+    socket.readyState = WebSocket.CLOSING;
+    connection.send([{ ping: {} }]);
+    assert.deepEqual(socket.sent, []);
+    socket.onclose?.({ code: 4005, reason: 'TOKEN_EXPIRED' } as never);
+    assert.deepEqual(closed, [4005]);
   });
 
   it('treats a throwing constructor as a failed attempt instead of propagating the exception', async () => {

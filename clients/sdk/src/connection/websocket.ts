@@ -6,6 +6,7 @@ import type { Transport, TransportConnection, TransportEvents } from './transpor
 
 /** The subset of the WebSocket API that the SDK uses. The browser, Node and `ws` implementations all satisfy it. */
 export interface SocketLike {
+  readonly readyState?: number;
   onopen: ((event: never) => void) | null;
   onmessage: ((event: never) => void) | null;
   onclose: ((event: never) => void) | null;
@@ -17,6 +18,7 @@ export interface SocketLike {
 export type SocketConstructor = new (url: string, protocols: string[]) => SocketLike;
 
 const SUBPROTOCOL = 'parley.v1.json';
+const CLOSING = 2;
 
 /** `socket` defaults to the platform's WebSocket. On Node < 22, the `ws` implementation is passed instead (see node.ts). */
 export function webSocketTransport(socket?: SocketConstructor): Transport {
@@ -71,6 +73,8 @@ class WebSocketConnection implements TransportConnection {
 
   send(frames: readonly ClientFrame[]): void {
     if (!this.#isOpen || this.#isDone) return;
+    // The close event arrives later than this state. Until then, a browser discards each message and logs an error.
+    if ((this.#socket.readyState ?? 0) >= CLOSING) return;
     const waiting = [...frames];
     while (waiting.length > 0) {
       const batch = takeBatch(waiting);
