@@ -12,12 +12,14 @@ const SCREENSHOTS = process.env['SCREENSHOTS'];
 
 interface Violation {
   readonly id: string;
-  readonly nodes: readonly { readonly target: readonly unknown[] }[];
+  readonly nodes: readonly {
+    readonly element: Element;
+    readonly target: readonly unknown[];
+    readonly failureSummary: string;
+  }[];
 }
 
-interface WithAxe {
-  readonly axe?: { run(options: object): Promise<{ violations: Violation[] }> };
-}
+declare const axe: { run(options: object): Promise<{ violations: Violation[] }> };
 
 /** The only axe rules whose results differ between themes are the color rules. */
 const OF_THEMES = { runOnly: ['color-contrast', 'link-in-text-block'] };
@@ -39,12 +41,25 @@ export async function checkAccessibility(
       await page.screenshot({ path: `${SCREENSHOTS}/${name}.png` });
     }
     const violations = await page.evaluate(
-      async (options) => (await (window as WithAxe).axe?.run(options))?.violations,
+      listViolations,
       colorScheme === 'light' ? {} : OF_THEMES,
     );
-    const summaries = violations?.map(
-      ({ id, nodes }) => `${id}: ${nodes.map((n) => n.target).join(' ')}`,
-    );
-    assert.deepEqual(summaries, [], `${screen}, ${colorScheme}`);
+    assert.deepEqual(violations, [], `${screen}, ${colorScheme}`);
   }
+}
+
+/** Runs in the page. */
+async function listViolations(options: object): Promise<string[]> {
+  // axe mistakes a popover for the background of the text that it covers.
+  const isCovered = (element: Element): boolean => {
+    const { x, y, width, height } = element.getBoundingClientRect();
+    const top = document.elementFromPoint(x + width / 2, y + height / 2);
+    return top?.closest(':popover-open')?.contains(element) === false;
+  };
+  const { violations } = await axe.run({ ...options, elementRef: true });
+  return violations.flatMap(({ id, nodes }) =>
+    nodes
+      .filter(({ element }) => id !== 'color-contrast' || !isCovered(element))
+      .map(({ target, failureSummary }) => `${id}: ${target}: ${failureSummary}`),
+  );
 }
