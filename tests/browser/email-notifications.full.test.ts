@@ -127,6 +127,22 @@ describe('email for missed messages', function () {
     assert.doesNotMatch(await inbox.waitForMail(ADDRESS, /1 unread message: ben/), /third/);
   });
 
+  it('keeps a choice that the admin makes while the previous one is being saved', async () => {
+    await page.reload();
+    const row = page.getByRole('listitem').filter({ hasText: 'Email for missed messages' });
+    const [mode, save] = [row.getByRole('combobox'), row.getByRole('button', { name: 'Save' })];
+    const { promise: chosenAgain, resolve } = Promise.withResolvers<void>();
+    await page.route(/SetSettings/, (route) => chosenAgain.then(() => route.continue()));
+    await mode.selectOption({ label: 'Off' });
+    await save.click();
+    await mode.selectOption({ label: 'On, without message text' });
+    resolve();
+    await page.getByText('Saved.', { exact: true }).waitFor();
+    assert.equal(await save.count(), 1);
+    await Promise.all([page.waitForResponse(/SetSettings/), save.click()]);
+    await save.waitFor({ state: 'detached' });
+  });
+
   it('unsubscribes with one POST or on the page, and subscribes again in Settings', async () => {
     const body = new URLSearchParams({ 'List-Unsubscribe': 'One-Click' });
     assert.equal(

@@ -142,7 +142,9 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
         'SetSettings',
         isReset ? { unset: [name] } : { set: [`${name}=${value}`] },
       );
-      edit(undefined);
+      // The admin may have made another change while this one was being saved.
+      setDraft((current) => (current === draft ? undefined : current));
+      setUnconfirmed((current) => (current === unconfirmed ? undefined : current));
       notify(adminStrings.saved);
       onChange();
     }, [value, isReset]);
