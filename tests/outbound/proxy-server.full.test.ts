@@ -66,12 +66,12 @@ describe('a server with an outbound proxy', () => {
     await once(bucket.listen(0, '127.0.0.1'), 'listening');
     bucketUrl = store.url.replace(/:\d+\//, `:${(bucket.address() as AddressInfo).port}/`);
     server = new ServerUnderTest({
-      env: {
+      env: (url) => ({
         ...{ ...store.trust, ...model.settings, ...sso.settings },
         PARLEY_OUTBOUND_PROXY_URL: proxy.url,
         PARLEY_OUTBOUND_PROXY_BYPASS: '',
         PARLEY_LOG_LEVEL: 'debug',
-        PARLEY_PUBLIC_URL: 'http://localhost',
+        PARLEY_PUBLIC_URL: url,
         PARLEY_GATEWAY_THREADS: '2',
         ...{ PARLEY_WEBHOOK_PRIVATE: 'on', PARLEY_PUSH_PRIVATE: 'on', PARLEY_CARDS_PRIVATE: 'on' },
         PARLEY_MEDIA_S3_URL: bucketUrl,
@@ -84,7 +84,7 @@ describe('a server with an outbound proxy', () => {
         PARLEY_SLACK_URL: sites.slack.url,
         OTEL_EXPORTER_OTLP_ENDPOINT: sites.tracing.url,
         OTEL_TRACES_SAMPLER: 'always_on',
-      },
+      }),
     });
     jwtKeys = await generateKeyPair('ES256');
     sites.jwks.body = JSON.stringify({ keys: [await exportJWK(jwtKeys.publicKey)] });
@@ -177,8 +177,6 @@ describe('a server with an outbound proxy', () => {
         'harbor/2020-09-13.json': [{ user: 'U1', text: 'notes', ts: '1600000000.000100', files }],
       }),
     );
-    // The upload went directly to the bucket, as a browser's would.
-    proxy.takeRoutes(bucketUrl);
     await jobs.call('CheckImportJob', { jobId });
     await jobs.waitUntilIdle();
     await jobs.call('StartImportJob', { jobId, fetchLinks: true, slackToken: 'xoxp-mock' });
