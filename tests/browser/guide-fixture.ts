@@ -120,7 +120,6 @@ export class GuideFixture {
       SERVICE_TOKEN: this.#token,
       NEXT_TELEMETRY_DISABLED: '1',
       npm_config_audit: 'false',
-      npm_config_prefer_offline: 'true',
     };
   }
 }

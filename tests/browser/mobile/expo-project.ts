@@ -39,7 +39,6 @@ export function testExpoProject(): void {
   const env = {
     ...process.env,
     npm_config_local_prefix: undefined,
-    npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     NODE_OPTIONS: undefined,
     EXPO_NO_TELEMETRY: '1',

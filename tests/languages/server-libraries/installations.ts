@@ -69,7 +69,7 @@ function runPip(cwd: string, ...args: string[]): Promise<unknown> {
 async function installNode(parent: string, tarball: string, release?: Release): Promise<Library> {
   const cwd = mkdtempSync(join(parent, 'node-'));
   writeFileSync(join(cwd, 'package.json'), '{"type":"module","private":true}');
-  await run('npm', ['install', '--prefer-offline', '--no-audit', tarball], { cwd });
+  await run('npm', ['install', '--no-audit', tarball], { cwd });
   cpSync(new URL('driver.mjs', import.meta.url), join(cwd, 'driver.mjs'));
   return {
     language: 'js',
