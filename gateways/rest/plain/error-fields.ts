@@ -34,10 +34,13 @@ export function translateErrorField(thrown: unknown, request: RequestFields): un
 }
 
 function toPlainName(inner: string, { given, known }: RequestFields): string | undefined {
-  const [, last = '', index = ''] = /([^.[]*)(\[\d+\])?$/.exec(inner) ?? [];
+  // The caller chooses the name of an unknown field, so the pattern is anchored to run in linear time.
+  const segment = inner.slice(inner.lastIndexOf('.') + 1);
+  const [, last = '', index = ''] = /^([^[]*)(\[\d+\])?$/.exec(segment) ?? [];
   const snake = last.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   const isContent = /^body\.message(\.text(\.body)?)?$/.test(inner);
-  const names = isContent ? ['content'] : (OTHER_NAMES[last] ?? [snake]);
+  const aliases = Object.hasOwn(OTHER_NAMES, last) ? OTHER_NAMES[last] : undefined;
+  const names = isContent ? ['content'] : (aliases ?? [snake]);
   const possible = names.filter((name) => known.includes(name));
   const own = possible.find((name) => given[name] !== undefined) ?? possible[0];
   return own === 'member_ids' ? `${own}${index}` : own;

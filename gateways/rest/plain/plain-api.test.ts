@@ -31,6 +31,23 @@ function uploadForm({ token }: TestUser, ...names: string[]): ReturnType<typeof 
 describe('plain API (case 55)', () => {
   afterEach(() => fixture.end());
 
+  it('names an unknown field, even one that every object inherits', async () => {
+    const [{ token }] = (await fixture.createUsers(1)) as [TestUser];
+    for (const name of ['__proto__', 'constructor', 'toString', 'a.valueOf'])
+      for (const { status, json } of [
+        await fixture.request(`GET /get-messages?${name}=1`, { token }),
+        await fixture.request('POST /login', { body: `{"${name}":1}` }),
+      ])
+        assert.deepEqual([status, json['reason']], [400, 'UNKNOWN_FIELD'], name);
+  });
+
+  it('rejects an unknown field whose name fills the request', async () => {
+    await fixture.createUsers(1);
+    const body = { [`${'a'.repeat(250_000)}.`]: 1 };
+    const { status, json } = await fixture.request('POST /login', { body });
+    assert.deepEqual([status, json['reason']], [400, 'UNKNOWN_FIELD']);
+  });
+
   it('R120: POST /messages and /send-message append a message and return the documented columns', async () => {
     const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     for (const [i, path] of ['/messages', '/send-message'].entries()) {
