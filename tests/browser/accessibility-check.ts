@@ -50,11 +50,11 @@ export async function checkAccessibility(
 
 /** Runs in the page. */
 async function listViolations(options: object): Promise<string[]> {
-  // axe mistakes a popover for the background of the text that it covers.
+  // axe mistakes an open menu for the background of the text that it covers.
   const isCovered = (element: Element): boolean => {
     const { x, y, width, height } = element.getBoundingClientRect();
     const top = document.elementFromPoint(x + width / 2, y + height / 2);
-    return top?.closest(':popover-open')?.contains(element) === false;
+    return top?.closest('.menu:popover-open')?.contains(element) === false;
   };
   const { violations } = await axe.run({ ...options, elementRef: true });
   return violations.flatMap(({ id, nodes }) =>

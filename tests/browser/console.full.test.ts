@@ -109,6 +109,14 @@ describe('the operator console', () => {
     await page.getByText('Saved.', { exact: true }).waitFor();
     const grants = [{ role: 'user', conversationType: '*', permissions: PERMISSIONS }];
     assert.deepEqual((await readSettings())['policy'], { grants });
+    const { promise: editedAgain, resolve } = Promise.withResolvers<void>();
+    await page.route(/UpdateApplication/, (route) => editedAgain.then(() => route.continue()));
+    await page.getByLabel('Audience').fill('saved');
+    await press('Save changes');
+    await page.getByLabel('Audience').fill('typed during the save');
+    await Promise.all([page.waitForResponse(/GetApplication/), resolve()]);
+    assert.equal(await page.getByLabel('Audience').inputValue(), 'typed during the save');
+    assert.equal(await page.getByText('Saved.', { exact: true }).count(), 0);
     await page.getByLabel('Storage limit').fill('5 GB');
     await press('Set limit');
     await page.getByText(/of 5.*GB used/).waitFor();

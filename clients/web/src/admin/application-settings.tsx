@@ -5,6 +5,7 @@ import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Section, TextField } from './components.tsx';
 import type { Application, Grant, JwtSettings, SendHookSettings } from './contract.ts';
+import { useDraft } from './use-draft.ts';
 
 type Draft = Pick<Application, 'policy' | 'jwt' | 'sendHook' | 'requestsPerMinute'>;
 
@@ -21,7 +22,7 @@ interface SettingsProps {
 export function ApplicationSettings({ application, onChange }: SettingsProps): ReactNode {
   const operator = useAdmin();
   const { apps } = adminStrings;
-  const [draft, setDraft] = useState<Draft>({});
+  const [draft, setDraft, clearSaved] = useDraft<Draft>({});
   const [isSaved, setSaved] = useState(false);
   const { policy, jwt = {}, sendHook = {}, requestsPerMinute = 0 } = { ...application, ...draft };
   const edit = (change: Draft): void => {
@@ -37,7 +38,7 @@ export function ApplicationSettings({ application, onChange }: SettingsProps): R
         const isConflict = error instanceof AdminError && error.reason === 'VERSION_CONFLICT';
         throw isConflict ? new AdminError(error.reason, apps.conflict) : error;
       });
-    setDraft({});
+    clearSaved();
     setSaved(true);
     onChange();
   };
@@ -79,7 +80,7 @@ export function ApplicationSettings({ application, onChange }: SettingsProps): R
       <div className="setting">
         <ActionButton label={adminStrings.saveWorkspace} isMain act={save} />
         <span className="note" role="status">
-          {isSaved && adminStrings.saved}
+          {isSaved && Object.keys(draft).length === 0 && adminStrings.saved}
         </span>
       </div>
     </>

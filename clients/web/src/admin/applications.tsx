@@ -17,6 +17,7 @@ import type { ApplicationResponse } from './contract.ts';
 import { buildLink, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { ApplicationQuota } from './quota.tsx';
+import { useDraft } from './use-draft.ts';
 
 const BUILT_IN = 'default';
 
@@ -146,10 +147,10 @@ interface StaffProps {
 function Staff({ name, staff, onChange }: StaffProps): ReactNode {
   const operator = useAdmin();
   const { apps } = adminStrings;
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped, clearSaved] = useDraft('');
   const admit = async (): Promise<void> => {
     await operator.call('AdmitStaff', { name, user: typed.trim().replace(/^@/, '') });
-    setTyped('');
+    clearSaved();
     onChange();
   };
   return (

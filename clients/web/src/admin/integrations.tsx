@@ -13,6 +13,7 @@ import {
 } from './components.tsx';
 import { getDisplayName } from './user-row.tsx';
 import { adminStrings } from './admin-strings.ts';
+import { useDraft } from './use-draft.ts';
 
 export function Integrations(): ReactNode {
   return (
@@ -26,7 +27,7 @@ export function Integrations(): ReactNode {
 
 function Bots(): ReactNode {
   const operator = useAdmin();
-  const [name, setName] = useState('');
+  const [name, setName, clearSaved] = useDraft('');
   const [token, setToken] = useState('');
   const list = useList('ListBots', {
     field: 'bots',
@@ -80,7 +81,7 @@ function Bots(): ReactNode {
           isMain
           act={async () => {
             await after('AddBot', { userName: name.trim().toLowerCase() });
-            setName('');
+            clearSaved();
           }}
         />
       </div>
@@ -101,7 +102,7 @@ const TOPICS = [
 
 function Webhooks(): ReactNode {
   const operator = useAdmin();
-  const [url, setUrl] = useState('');
+  const [url, setUrl, clearSaved] = useDraft('');
   const [topic, setTopic] = useState(TOPICS[0] ?? '');
   const [secret, setSecret] = useState('');
   const { answer, error, refetch } = useQuery('ListWebhooks');
@@ -141,7 +142,7 @@ function Webhooks(): ReactNode {
             const request = { url: url.trim(), topics: [topic] };
             const made = await operator.call('AddWebhook', request);
             setSecret(made.secret ?? '');
-            setUrl('');
+            clearSaved();
             refetch();
           }}
         />

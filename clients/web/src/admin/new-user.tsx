@@ -4,17 +4,18 @@ import type { CreateUserResponse } from './contract.ts';
 import { useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, OneTimeSecret, Section } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
+import { useDraft } from './use-draft.ts';
 
 export function NewUser({ onChange }: { onChange: () => void }): ReactNode {
   const operator = useAdmin();
   const [isOpen, setIsOpen] = useState(false);
-  const [username, setUsername] = useState('');
-  const [displayName, setDisplayName] = useState('');
+  const [username, setUsername, clearUsername] = useDraft('');
+  const [displayName, setDisplayName, clearDisplayName] = useDraft('');
   const [made, setMade] = useState<CreateUserResponse | undefined>(undefined);
   const make = async (): Promise<void> => {
     setMade(await operator.call('CreateUser', { username, displayName }));
-    setUsername('');
-    setDisplayName('');
+    clearUsername();
+    clearDisplayName();
     onChange();
   };
   if (!isOpen)

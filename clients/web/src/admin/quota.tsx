@@ -1,18 +1,19 @@
 /** Shows the file storage usage and limit of a user or an application. */
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import type { ApplicationResponse, User } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
 import { translateSize } from './setting-units.ts';
+import { useDraft } from './use-draft.ts';
 
 export function UserQuota({ user: { userId: user } }: { user: User }): ReactNode {
   const operator = useAdmin();
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped, clearSaved] = useDraft('');
   const { answer, error, refetch } = useQuery('GetQuota', { user });
   const set = async (size: string): Promise<void> => {
     await operator.call('SetQuota', { user, size: translateSize(size, adminStrings.languageTag) });
-    setTyped('');
+    clearSaved();
     refetch();
   };
   const isOwn = answer?.own === true;
@@ -45,11 +46,11 @@ export function ApplicationQuota({
   onChange: () => void;
 }): ReactNode {
   const operator = useAdmin();
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped, clearSaved] = useDraft('');
   const set = async (size: string): Promise<void> => {
     const storage = translateSize(size, adminStrings.languageTag);
     await operator.call('UpdateApplication', { name: of.application.name, storage });
-    setTyped('');
+    clearSaved();
     onChange();
   };
   return (

@@ -11,6 +11,7 @@ import { ErrorMessage } from './components.tsx';
 import type { Setting } from './contract.ts';
 import { describeSetting, isChanged } from './setting-topics.ts';
 import { formatQuantity, isBaseUnit, parseQuantity } from './setting-units.ts';
+import { useDraft } from './use-draft.ts';
 
 const RETENTION = /^PARLEY_(HISTORY|UNDELIVERED|MEDIA_RETENTION|AUDIT)_MS$/;
 
@@ -123,7 +124,7 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
   const operator = useAdmin();
   const notify = useToast();
   const form = useRef<HTMLFormElement>(null);
-  const [draft, setDraft] = useState<string | undefined>(undefined);
+  const [draft, setDraft, clearSaved] = useDraft<string | undefined>(undefined);
   const [unconfirmed, setUnconfirmed] = useState<Change | undefined>(undefined);
   const { run, error, setError } = useAction(getErrorText);
   const { name } = setting;
@@ -142,9 +143,8 @@ function useSettingEditor(setting: Setting, onChange: () => void): SettingEditor
         'SetSettings',
         isReset ? { unset: [name] } : { set: [`${name}=${value}`] },
       );
-      // The admin may have made another change while this one was being saved.
-      setDraft((current) => (current === draft ? undefined : current));
-      setUnconfirmed((current) => (current === unconfirmed ? undefined : current));
+      clearSaved();
+      setUnconfirmed((current) => (current?.value === value ? undefined : current));
       notify(adminStrings.saved);
       onChange();
     }, [value, isReset]);
