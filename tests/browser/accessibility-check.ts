@@ -60,6 +60,6 @@ async function listViolations(options: object): Promise<string[]> {
   return violations.flatMap(({ id, nodes }) =>
     nodes
       .filter(({ element }) => id !== 'color-contrast' || !isCovered(element))
-      .map(({ target, failureSummary }) => `${id}: ${target}: ${failureSummary}`),
+      .map(({ target, failureSummary }) => `${id}: ${target.join()}: ${failureSummary}`),
   );
 }

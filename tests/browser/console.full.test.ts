@@ -114,7 +114,9 @@ describe('the operator console', () => {
     await page.getByLabel('Audience').fill('saved');
     await press('Save changes');
     await page.getByLabel('Audience').fill('typed during the save');
-    await Promise.all([page.waitForResponse(/GetApplication/), resolve()]);
+    const reloaded = page.waitForResponse(/GetApplication/);
+    resolve();
+    await reloaded;
     assert.equal(await page.getByLabel('Audience').inputValue(), 'typed during the save');
     assert.equal(await page.getByText('Saved.', { exact: true }).count(), 0);
     await page.getByLabel('Storage limit').fill('5 GB');
