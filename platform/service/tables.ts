@@ -1,4 +1,5 @@
 /** Declares what backups, restores, exports and erasure do with a PostgreSQL table. */
+import type { MergeRule } from '../database/restore-rules.ts';
 import type { OMISSIONS } from './export-omissions.ts';
 
 /**
@@ -9,7 +10,9 @@ import type { OMISSIONS } from './export-omissions.ts';
 export type StateKind = 'durable' | 'derived' | 'temporary';
 
 /** The README explains each rule. */
-export type RestoreRule = 'keepNewest' | 'discard' | 'rewind' | 'rewindPerUser' | 'custom';
+export type StandardRule = 'keepNewest' | 'discard' | 'rewind' | 'rewindPerUser';
+/** A function imports the rule from the feature's `restore.ts`, which only a restore needs. */
+type RestoreRule = StandardRule | 'custom' | (() => Promise<MergeRule>);
 export type ExportRule = 'exported' | keyof typeof OMISSIONS;
 type ErasureRule = 'noUserIds' | 'cascade' | 'erasedByCode' | 'retained';
 
@@ -20,6 +23,12 @@ export interface TableDeclaration {
   readonly reset?: string | undefined;
   readonly export: ExportRule;
   readonly erasure: ErasureRule;
+  /** The table also changes on an idle server or with every message, so its writes do not raise the write counter. */
+  readonly isUncounted?: true;
+  /** A row shows that the database is in use, even if it has no accounts. */
+  readonly provesUse?: true;
+  /** A derived table with the columns `shard` and `epoch`. `parley recover` deletes the rows of shards that are gone. */
+  readonly hasShardRows?: true;
 }
 
 export function durable<Rule extends RestoreRule>(

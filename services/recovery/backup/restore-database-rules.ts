@@ -9,7 +9,7 @@ import { HAS_IMPORTED_ID } from '../../accounts/identity/adapters/pg-claims.ts';
 import { INVITE_ID } from '../../accounts/identity/adapters/pg-invite-queue.ts';
 import { buildReplays } from './restore-database-replays.ts';
 import { buildNotice } from './restore-report.ts';
-import type { RestoreRule } from '../../../platform/service/tables.ts';
+import type { StandardRule } from '../../../platform/service/tables.ts';
 import { TABLES, type CustomMergedTable } from '../../service-list.ts';
 
 /** The times are SQL expressions. */
@@ -99,7 +99,7 @@ function rewindUntimed(condition: string): MergeRule {
   return merge((merged) => [...combine(merged, 'true'), ...replaceRows(merged, condition)]);
 }
 
-const STANDARD_RULES: Readonly<Record<Exclude<RestoreRule, 'custom'>, MergeRule>> = {
+const STANDARD_RULES: Readonly<Record<StandardRule, MergeRule>> = {
   keepNewest: keepNewest(),
   discard: keepNewest(({ table }) => [`delete from ${table}`]),
   rewind: rewindUntimed('true'),
@@ -223,7 +223,9 @@ export const MERGE_RULES: typeof CUSTOM_RULES = {
   ...CUSTOM_RULES,
   ...Object.fromEntries(
     [...TABLES].flatMap(([name, { restore }]) =>
-      restore === 'custom' || restore === 'reset' ? [] : [[name, STANDARD_RULES[restore]] as const],
+      restore === 'custom' || restore === 'reset' || typeof restore === 'function'
+        ? []
+        : [[name, STANDARD_RULES[restore]] as const],
     ),
   ),
 };
