@@ -1,6 +1,5 @@
 /** The team features that share one pool. */
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
-import { durable, temporary } from '../../platform/service/tables.ts';
 import {
   ADMIN_NOTICES_JOB,
   CALL_PRUNING_JOB,
@@ -8,22 +7,28 @@ import {
   SCHEDULE_JOB,
 } from './contract.ts';
 import { USER_GROUPS_JOB } from './user-groups/contract.ts';
+import { ADMIN_NOTICE_TABLES } from './admin-notices/tables.ts';
+import { CALL_TABLES } from './calls/tables.ts';
+import { CHANNEL_TABLES } from './channels/tables.ts';
+import { EMOJI_TABLES } from './emoji/tables.ts';
+import { NOTIFICATION_TABLES } from './notifications/tables.ts';
+import { SCHEDULE_TABLES } from './scheduling/tables.ts';
+import { SPAM_TABLES } from './spam/tables.ts';
+import { USER_DATA_TABLES } from './user-data/tables.ts';
+import { USER_GROUP_TABLES } from './user-groups/tables.ts';
 
 export const TEAM = {
   schema: undefined,
   tables: {
-    admin_notices: temporary('cascade'),
-    calls: durable('discard', 'recreated', 'erasedByCode'),
-    channel_name_claims: temporary('noUserIds'),
-    custom_emoji: durable('custom', 'exported', 'cascade'),
-    notification_settings: durable('custom', 'preferences', 'cascade'),
-    scheduled_items: durable('custom', 'exported', 'cascade'),
-    setup_codes: durable('keepNewest', 'credentials', 'noUserIds'),
-    spam_counts: temporary('cascade'),
-    user_data: durable('custom', 'exported', 'cascade'),
-    user_groups: durable('custom', 'exported', 'noUserIds'),
-    user_group_members: durable('custom', 'exported', 'cascade'),
-    workspace_profile: durable('rewind', 'administration', 'noUserIds'),
+    ...ADMIN_NOTICE_TABLES,
+    ...CALL_TABLES,
+    ...CHANNEL_TABLES,
+    ...EMOJI_TABLES,
+    ...NOTIFICATION_TABLES,
+    ...SCHEDULE_TABLES,
+    ...SPAM_TABLES,
+    ...USER_DATA_TABLES,
+    ...USER_GROUP_TABLES,
   },
   jobs: [SCHEDULE_JOB, CALL_PRUNING_JOB, DEFAULT_CHANNELS_JOB, USER_GROUPS_JOB, ADMIN_NOTICES_JOB],
   pool: { poolMax: 4 },

@@ -1,0 +1,33 @@
+/** Declares the tables of users, their devices and their credentials. */
+import { durable } from '../../../platform/service/tables.ts';
+
+export const IDENTITY_TABLES = {
+  account_claims: durable('custom', 'credentials', 'cascade'),
+  account_keys: durable('custom', 'encryption', 'cascade'),
+  app_revocations: durable('keepNewest', 'applications', 'noUserIds'),
+  bot_tokens: durable('keepNewest', 'credentials', 'cascade'),
+  bot_urls: durable('keepNewest', 'integrations', 'cascade'),
+  contacts: durable('custom', 'preferences', 'cascade'),
+  devices: durable('keepNewest', 'credentials', 'cascade'),
+  factors: durable('custom', 'credentials', 'cascade'),
+  identity_keys: durable('keepNewest', 'credentials', 'noUserIds'),
+  key_packages: durable('keepNewest', 'encryption', 'cascade'),
+  keyed_devices: durable('keepNewest', 'encryption', 'cascade'),
+  keyed_requests: durable('discard', 'recreated', 'retained'),
+  provider_accounts: durable('custom', 'credentials', 'cascade'),
+  recovery_codes: durable('keepNewest', 'credentials', 'cascade'),
+  report_acts: durable('keepNewest', 'administration', 'retained'),
+  reports: durable('keepNewest', 'administration', 'retained'),
+  sealing_keys: durable('keepNewest', 'credentials', 'noUserIds'),
+  service_tokens: durable('custom', 'credentials', 'retained'),
+  sessions: durable('custom', 'credentials', 'retained'),
+  setup_codes: durable('keepNewest', 'credentials', 'noUserIds'),
+  sign_in_steps: durable('discard', 'credentials', 'retained'),
+  signup_codes: durable('custom', 'credentials', 'cascade'),
+  signup_requests: durable('keepNewest', 'credentials', 'noUserIds'),
+  user_mails: durable('custom', 'credentials', 'cascade'),
+  user_words: durable('keepNewest', 'recreated', 'cascade'),
+  users: durable('custom', 'exported', 'retained'),
+  vault_entries: durable('custom', 'encryption', 'cascade'),
+  workspace_profile: durable('rewind', 'administration', 'noUserIds'),
+};

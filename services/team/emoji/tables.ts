@@ -1,0 +1,6 @@
+/** Declares the table of custom emoji. */
+import { durable } from '../../../platform/service/tables.ts';
+
+export const EMOJI_TABLES = {
+  custom_emoji: durable('custom', 'exported', 'cascade'),
+};

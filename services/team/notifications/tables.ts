@@ -1,0 +1,6 @@
+/** Declares the table of notification settings. */
+import { durable } from '../../../platform/service/tables.ts';
+
+export const NOTIFICATION_TABLES = {
+  notification_settings: durable('custom', 'preferences', 'cascade'),
+};

@@ -1,0 +1,6 @@
+/** Declares the table of scheduled messages and reminders. */
+import { durable } from '../../../platform/service/tables.ts';
+
+export const SCHEDULE_TABLES = {
+  scheduled_items: durable('custom', 'exported', 'cascade'),
+};
