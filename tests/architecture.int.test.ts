@@ -1,6 +1,6 @@
 /**
  * Enforces the import rules (tools/README.md), and checks that there are no import cycles or default
- * exports, that the pure modules stay pure, and that references in comments resolve.
+ * exports, that the pure modules stay pure, that SQL stays with a table's owner, and that references in comments resolve.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -8,6 +8,8 @@ import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { parseSync } from 'oxc-parser';
+import { TABLES } from '../services/service-list.ts';
+import { findDeclaredTables, findNamedTables, findSchema } from './table-names.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
@@ -91,6 +93,44 @@ const CLIENT_CYCLES = splitWords({
   'sdk/encrypted': 'e2ee',
 });
 
+/** A table belongs to the folder that declares it. The list of services declares these tables for their owners. */
+const NODE_TABLES = splitWords({
+  'platform/config': 'live_settings',
+  'platform/jobs': 'table_walks',
+  'platform/journal': 'parley_consumers.positions parley_consumers.workers',
+  'services/recovery': 'losses lost_files write_counters',
+  'services/upgrades': 'backfills',
+});
+
+/** Besides the owner, the SQL in these folders may name the table. `.` stands for all folders. */
+const SHARED_TABLES = splitWords({
+  // Nearly every feature joins or locks a user's row, and checks that a device or session is still valid.
+  users: '.',
+  devices: '.',
+  sessions: '.',
+  // Extends the user's row. Push and email read the two together, and the first sign-in writes the defaults.
+  notification_settings: 'services/accounts/identity services/push services/team',
+  // Each feature reads and writes its own rows, which record the format of its data.
+  backfills: 'services',
+  // The remaining tables guard a write in a folder that cannot import the owner, and the check must be in that statement.
+  // A username cannot be a user group's handle.
+  user_groups: 'services/accounts/identity',
+  // A deleted file is kept while any legal hold exists.
+  holds: 'services/media',
+  // Nothing is deleted permanently while a rollback is unaccepted.
+  losses: 'platform/database',
+});
+
+/** Migrations and conversions work on the tables of their own time. */
+const MAY_NAME_ANY_TABLE = ['platform/database/migrations', 'services/upgrades'];
+
+/** Temporary: SQL in these folders has not moved to its owners yet. Remove a folder to see what remains in it. */
+const NOT_MOVED_YET = [
+  'services/recovery',
+  ...'admin server services/accounts services/backend services/import-export'.split(' '),
+  ...'services/indexes services/media services/push services/team'.split(' '),
+];
+
 const PURE =
   /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;
 const TYPES_FOR_PURE = /^(proto\/|api\/codecs\/server-headers\.ts$)/;
@@ -133,7 +173,7 @@ interface Source {
 describe('architecture', () => {
   const sources = listFiles('.')
     .filter((path) => /\/.*\.tsx?$/.test(path))
-    .map(parse);
+    .map((path) => parse(path, readFileSync(join(ROOT, path), 'utf8')));
   const product = sources.filter(({ path }) => !isTest(path));
   const local = product.flatMap(({ imports }) => imports).filter(({ isPackage }) => !isPackage);
   const findImports = (matches: (one: Import) => boolean): string[] =>
@@ -333,6 +373,100 @@ describe('architecture', () => {
     );
   });
 
+  describe('table ownership', () => {
+    const owners = new Map([
+      ...product.flatMap(({ path, text }) =>
+        path === 'services/service-list.ts' || !isInside(path, 'services')
+          ? []
+          : findDeclaredTables(text).map((table) => [table, dirname(path)] as const),
+      ),
+      ...[...NODE_TABLES].flatMap(([folder, tables]) =>
+        tables.map((table) => [table, folder] as const),
+      ),
+    ]);
+    const schemas = new Map(product.map(({ path, text }) => [path, findSchema(text)]));
+    const findForeignTables = ({ path, text, imports }: Source): string[] => {
+      const visible = [path, ...imports.map(({ to }) => to)].flatMap(
+        (file) => schemas.get(file) ?? [],
+      );
+      return findNamedTables(path, text, [...owners.keys()], visible).filter(
+        (table) => !isInside(path, owners.get(table) ?? ''),
+      );
+    };
+    const findViolations = (source: Source): string[] =>
+      findForeignTables(source).filter((table) => {
+        const folders = [...MAY_NAME_ANY_TABLE, ...(SHARED_TABLES.get(table) ?? [])];
+        return !folders.includes('.') && !isInside(source.path, ...folders);
+      });
+    // The clients have databases of their own.
+    const server = product.filter(
+      ({ path }) =>
+        isInside(path, ...(ORDER.get('.') ?? [])) && path !== 'services/service-list.ts',
+    );
+
+    it('finds one feature for every declared table', () => {
+      assert.deepEqual([...owners.keys()].toSorted(), [...TABLES.keys()].toSorted());
+      assert.equal(owners.get('scheduled_items'), 'services/team/scheduling');
+    });
+
+    it('lets SQL name only the tables of its own feature and the shared tables', () => {
+      const offending = server
+        .filter(({ path }) => !isInside(path, ...NOT_MOVED_YET))
+        .flatMap((source) =>
+          findViolations(source).map(
+            (table) => `${source.path} names ${table}, which belongs to ${owners.get(table)}`,
+          ),
+        );
+      assert.deepEqual(offending, []);
+    });
+
+    it('rejects each way of naming another feature’s table', () => {
+      const check = (path: string, text: string): string[] => findViolations(parse(path, text));
+      const file = 'services/team/calls/a.ts';
+      for (const [table, text] of [
+        ['scheduled_items', '`select ${columns} from users u, scheduled_items i`'],
+        ['scheduled_items', "for (const table of ['scheduled_items']);"],
+        ['media', "'select 1 from users join media on true'"],
+        ['media', "'DELETE FROM media'"],
+        ['media', "'select 1 from users u, media m where true'"],
+        ['erasures', "whenExists('erasures e where due_at < now()')"],
+        ['reports', "const QUEUE = { table: 'reports', key: ['id'] }"],
+        ['holds', "'select from holds'"],
+        ['parley_push.unread', "'truncate parley_push.unread'"],
+        [
+          'parley_push.unread',
+          "import { SCHEMA } from '../../push/push-schema.ts'; `${SCHEMA}.unread`",
+        ],
+        ['parley_tables.messages_N', "'select from parley_tables.messages_2'"],
+      ] as const)
+        assert.deepEqual(check(file, text), [table], text);
+      for (const text of [
+        "'select from calls join users using (user_id)'",
+        "// select from scheduled_items\n'remove the folder from media storage'",
+        "const JOB = { name: 'notifying admins', table: 'reports' }",
+      ])
+        assert.deepEqual(check(file, text), [], text);
+      assert.deepEqual(check('services/team/scheduling/a.ts', "'select from scheduled_items'"), []);
+    });
+
+    it('shares a table only with folders that use it', () => {
+      const unused = [...SHARED_TABLES].flatMap(([table, folders]) =>
+        folders
+          .filter(
+            (folder) =>
+              !server.some(
+                (source) =>
+                  (folder === '.' || isInside(source.path, folder)) &&
+                  source.text.includes(table) &&
+                  findForeignTables(source).includes(table),
+              ),
+          )
+          .map((folder) => `${table} in ${folder}`),
+      );
+      assert.deepEqual(unused, []);
+    });
+  });
+
   it('allows comments to reference only files that exist', () => {
     const files = listFiles('.').map((path) => `/${path}`);
     const offending = sources.flatMap(({ path, comments }) =>
@@ -414,8 +548,7 @@ function listFiles(folder: string): string[] {
   });
 }
 
-function parse(path: string): Source {
-  const text = readFileSync(join(ROOT, path), 'utf8');
+function parse(path: string, text: string): Source {
   const { module, program, comments } = parseSync(path, text);
   const toImport = (specifier: string, kind: Import['kind']): Import => {
     const isPackage = !specifier.startsWith('.');
