@@ -1,16 +1,15 @@
 # Builds a Parley image from this directory, for compose.yaml. Debian 13 has the C library that uWebSockets.js needs.
-# The tested release of that library has no binary for Node 26.
-FROM node:24-trixie-slim AS package
+FROM node:26-trixie-slim AS package
 # uWebSockets.js is downloaded from GitHub. To build without GitHub, set this to no, or to a directory in this one that has a copy.
 ARG WITH_UWS=yes
 RUN [ "$WITH_UWS" != yes ] || { apt-get update && apt-get install -y --no-install-recommends ca-certificates git; }
 WORKDIR /src
 COPY . .
-# Installs the versions in the lock file, without running their install scripts.
+# Installs the versions in the lock file, without running their install scripts, and checks that uWebSockets.js carries a message.
 RUN npm run package -- program --to /opt/parley/node_modules --uws "$WITH_UWS"
 RUN mkdir /opt/parley/node_modules/.bin && ln -s ../parley/tools/parley.cjs /opt/parley/node_modules/.bin/parley
 
-FROM node:24-trixie-slim
+FROM node:26-trixie-slim
 # ffmpeg creates video posters, H.264 renditions and waveforms. For a much smaller image, build with WITH_FFMPEG=no.
 ARG WITH_FFMPEG=yes
 RUN case "$WITH_FFMPEG" in \

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { it } from 'mocha';
-import { satisfies, subset } from 'semver';
-import { BUNDLED_NODE_VERSION, UWS_NODE_VERSION } from './node-version.mjs';
+import { major, minVersion, subset } from 'semver';
+import { BUNDLED_NODE_VERSION } from './release/bundled-node.ts';
 
 interface Manifest {
   readonly engines?: { readonly node?: string };
@@ -19,7 +18,7 @@ function readSupportedRange(): string {
 }
 
 it('promises only Node versions that every dependency supports', () => {
-  const range = `${readSupportedRange()} || ${UWS_NODE_VERSION}`;
+  const range = readSupportedRange();
   const { packages } = JSON.parse(read('package-lock.json')) as {
     packages: Record<string, Manifest>;
   };
@@ -29,7 +28,6 @@ it('promises only Node versions that every dependency supports', () => {
     .filter(([, { os, engines }]) => os?.join() !== 'win32' && !subset(range, engines?.node ?? '*'))
     .map(([path, { engines }]) => `${path} ${engines?.node}`);
   assert.deepEqual(stricter, []);
-  assert.ok(satisfies(BUNDLED_NODE_VERSION, readSupportedRange()));
 });
 
 it('names the same Node versions in the manual and in error messages', () => {
@@ -37,24 +35,14 @@ it('names the same Node versions in the manual and in error messages', () => {
   for (const path of [
     'CONTRIBUTING.md',
     'docs/install/options.md',
-    'tools/node-version.mjs',
-    'tools/parley.cjs',
+    'README.md',
+    'tools/check-node.cjs',
   ])
     assert.ok(read(path).includes(text), `${path} must name Node ${text}`);
 });
 
-it('builds the image with the Node version that uWebSockets.js needs', () => {
-  const majors = read('Dockerfile').match(/(?<=^FROM node:)\d+/gm);
-  assert.deepEqual(new Set(majors), new Set([UWS_NODE_VERSION.split('.')[0]]));
-});
-
-it('rejects a Node version before 24', () => {
-  const versions = ['20.19.0', '22.22.0', '23.11.1', '24.0.0', '26.1.0'];
-  const program = `import { canRunParley } from './tools/node-version.mjs';
-    process.stdout.write(JSON.stringify(${JSON.stringify(versions)}.filter(canRunParley)));`;
-  const { stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: new URL('..', import.meta.url),
-    encoding: 'utf8',
-  });
-  assert.deepEqual(JSON.parse(stdout), ['24.0.0', '26.1.0']);
+it('ships the image and the Debian package with the Node version that the tests run on', () => {
+  const shipped = [...read('Dockerfile').matchAll(/^FROM node:(\d+)/gm)].map(([, n]) => Number(n));
+  const required = minVersion(readSupportedRange())?.major;
+  assert.deepEqual([...shipped, major(BUNDLED_NODE_VERSION)], [required, required, required]);
 });

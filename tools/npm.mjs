@@ -1,7 +1,4 @@
-/**
- * Runs npm during setup, which has to work on any machine and network. Written in plain JavaScript so that it runs on
- * old Node versions.
- */
+/** Runs npm during setup, which has to work on any machine and network. */
 import { execFileSync } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';

@@ -5,14 +5,14 @@
  */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatBundleNotices } from './release/notices.ts';
 import { ROOT, setup } from './setup.mjs';
 
 const PACKAGE = join(ROOT, 'dist/package');
 
 setup({ dev: true, quiet: true });
 rmSync(PACKAGE, { recursive: true, force: true });
-// The bundler is available only after setup.
+// Setup installs the bundler, and rejects a Node that cannot load TypeScript.
+const { formatBundleNotices } = await import('./release/notices.ts');
 const { buildBundles } = await import('./bundle/build.ts');
 const folder = join(PACKAGE, 'bundles');
 const bundled = await buildBundles({ root: ROOT, folder, assets: PACKAGE });

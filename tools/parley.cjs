@@ -4,21 +4,17 @@
  * it. The state store runs on libuv's thread pool, whose size is read when the first thread starts. That happens before
  * the first line of any ES module runs, so this file has to be CommonJS.
  */
+require('./check-node.cjs');
 const fs = require('node:fs');
 const path = require('node:path');
 
 const PROGRAM = '../dist/package/bundles/main.js';
-// Node 24 and 25 are accepted for uWebSockets.js (tools/node-version.mjs).
-if (Number.parseInt(process.versions.node, 10) < 24)
-  exitWithError(
-    `parley needs Node 26 or later; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
-  );
-else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
+if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   exitWithError(
     'parley was installed without being built, because npm scripts are disabled (ignore-scripts). Install a built package, created with npm pack in a clone, or install from git with --ignore-scripts=false.',
   );
 else {
-  process.env.UV_THREADPOOL_SIZE ??= '16';
+  process.env.UV_THREADPOOL_SIZE = process.env.UV_THREADPOOL_SIZE || '16';
   if (['start', 'cluster', 'capacity'].some((command) => process.argv.includes(command)))
     limitMainHeap();
   import(PROGRAM);

@@ -21,7 +21,6 @@ import {
 import module from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canRunParley, REQUIRED_NODE_VERSIONS } from './node-version.mjs';
 import { NPM, npmEnvironment, warnIfRegistryUnreachable } from './npm.mjs';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -57,7 +56,7 @@ export function setup({
   quiet = false,
 } = {}) {
   const log = (text) => quiet || process.stderr.write(`${text}\n`);
-  checkNode();
+  module.createRequire(import.meta.url)('./check-node.cjs');
   try {
     mkdirSync(join(ROOT, '.parley'), { recursive: true });
   } catch (error) {
@@ -140,13 +139,6 @@ function buildServerLibrary(log) {
       rmSync(join(ROOT, folder, 'dist'), { recursive: true, force: true });
       node('node_modules/typescript/bin/tsc', ['-b', folder]);
     },
-  );
-}
-
-function checkNode() {
-  if (canRunParley(process.versions.node)) return;
-  fail(
-    `Parley needs Node ${REQUIRED_NODE_VERSIONS}; this is ${process.versions.node}. The npm commands (npm start, npm test) install a suitable version.`,
   );
 }
 

@@ -59,7 +59,7 @@ jobs:
           mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory="$PWD"
           ln -s "$PWD/gcc/bin/gcc" "$PWD"/apache-maven-*/bin/mvn bin/
       # Installs without sudo, because root has its own npm cache.
-      - run: sh tools/node.sh tools/setup.mjs --dev
+      - run: node tools/setup.mjs --dev
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
       - name: Run checks and tests
         # Shorter than the job's limit, so that the log is still uploaded.

@@ -7,29 +7,21 @@ import { setFlagsFromString } from 'node:v8';
 
 export type MarkingState = 'off' | 'unchecked' | 'standby' | 'active';
 
-/** The value of each flag while a heap is large. Its default is the opposite. */
-type Flags = Readonly<Record<string, boolean>>;
-
 /** V8 reads these when it creates a heap. The heap's thread does not mark in its idle time, and has one helper. */
 const THREAD_FLAGS = '--no-incremental-marking-task --concurrent-marking-max-worker-num=1';
-const LARGE_HEAP_FLAGS: Flags = {
+const LARGE_HEAP_FLAGS = [
   // Stops the clock of the marking schedule. Never pass it at launch, where it also fixes the random seed.
-  predictable: true,
+  'predictable',
   // Otherwise, every 64 MiB of surviving buffers starts a full collection, however large the heap is.
-  'external-memory-accounted-in-global-limit': true,
-};
+  'external-memory-accounted-in-global-limit',
+];
 
 /**
  * The versions of V8 that tests/system/process/background-marking.full.test.ts has checked. Another version may apply
  * everything that `--predictable` implies even at run time, and then crash.
  */
-export const CHECKED_VERSIONS: Readonly<Record<string, { node: number; flags: Flags }>> = {
-  // A collection that favors memory has a long final pause.
-  '13.6': { node: 24, flags: { ...LARGE_HEAP_FLAGS, 'memory-reducer-favors-memory': false } },
-  '14.6': { node: 26, flags: LARGE_HEAP_FLAGS },
-};
-
-const CHECKED = CHECKED_VERSIONS[process.versions.v8.split('.', 2).join('.')];
+const CHECKED_V8_VERSIONS = ['14.6'];
+const IS_CHECKED = CHECKED_V8_VERSIONS.includes(process.versions.v8.split('.', 2).join('.'));
 
 let state: MarkingState = 'off';
 
@@ -39,13 +31,12 @@ export function getMarkingState(): MarkingState {
 
 /** Call before starting threads. */
 export function prepareBackgroundMarking(): void {
-  state = CHECKED === undefined ? 'unchecked' : 'standby';
-  if (CHECKED !== undefined) setFlagsFromString(THREAD_FLAGS);
+  state = IS_CHECKED ? 'standby' : 'unchecked';
+  if (IS_CHECKED) setFlagsFromString(THREAD_FLAGS);
 }
 
 export function setBackgroundMarking(isActive: boolean): void {
-  if (CHECKED === undefined || state === 'off') return;
+  if (!IS_CHECKED || state === 'off') return;
   state = isActive ? 'active' : 'standby';
-  for (const [name, value] of Object.entries(CHECKED.flags))
-    setFlagsFromString(`--${value === isActive ? '' : 'no-'}${name}`);
+  for (const name of LARGE_HEAP_FLAGS) setFlagsFromString(`--${isActive ? '' : 'no-'}${name}`);
 }

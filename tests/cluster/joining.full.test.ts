@@ -23,7 +23,6 @@ import { ChatTraffic } from './chat-traffic.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
-const QUIET = '--disable-warning=ExperimentalWarning';
 /** Startups, elections and state transfers take seconds, and much longer on a busy machine. */
 const LEVEL_MS = 180_000;
 
@@ -35,7 +34,7 @@ interface CliResult {
 
 async function runParley(dataDir: string, ...args: string[]): Promise<CliResult> {
   const env = CLEAN_ENV;
-  const child = spawn(process.execPath, [QUIET, PARLEY, '--data-dir', dataDir, ...args], { env });
+  const child = spawn(process.execPath, [PARLEY, '--data-dir', dataDir, ...args], { env });
   let [out, output] = ['', ''];
   child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
   child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
@@ -99,7 +98,7 @@ describe('adding and removing a cluster node', function () {
     const code = out.trim().replace('parley start --join ', '');
     assert.match(await getFindings(runCli), /^node 4 was added but has never started/m);
 
-    added.command = [process.execPath, QUIET, PARLEY, 'start', '--join', code];
+    added.command = [process.execPath, PARLEY, 'start', '--join', code];
     await added.start({}, LEVEL_MS);
     assert.match(added.log, /This machine is now node 4/);
     const keyFile = `${added.dataDir}.key`;

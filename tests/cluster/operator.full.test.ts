@@ -22,7 +22,6 @@ import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** A node normally starts in seconds, but can take much longer on a busy machine. */
 const LEVEL_MS = 90_000;
-const QUIET = '--disable-warning=ExperimentalWarning';
 
 /** Reads the PID from the lock file, because a node that is rejected never reports that it is serving. */
 function readPid(dataDir: string): number {
@@ -69,7 +68,7 @@ describe('admin commands in a cluster', () => {
     ...args: string[]
   ): Promise<{ status: number | null; out: string; output: string }> {
     const env = { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir };
-    const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
+    const child = spawn(process.execPath, [PARLEY, ...args], { env });
     let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
     child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));

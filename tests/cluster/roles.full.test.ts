@@ -21,7 +21,6 @@ import { waitUntilHealthy } from './doctor-findings.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
-const QUIET = '--disable-warning=ExperimentalWarning';
 
 interface Shard {
   readonly shard: number;
@@ -48,7 +47,7 @@ describe('nodes with one role each', () => {
     ...args: string[]
   ): Promise<{ status: number | null; out: string; output: string }> {
     const env = { ...CLEAN_ENV, ...settings };
-    const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
+    const child = spawn(process.execPath, [PARLEY, ...args], { env });
     let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
     child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));

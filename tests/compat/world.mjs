@@ -2,7 +2,7 @@
  * What a released server stored, and whether a later one still shows all of it.
  *   node world.mjs fill  <url> <expected.json>    makes people, chats, edits, receipts; notes what each of them sees
  *   node world.mjs check <url> <expected.json>    signs the same people in and compares; exit code 1 on any difference
- * Speaks plain HTTP as documented; needs Node 20 or newer and nothing else.
+ * Speaks plain HTTP as documented; needs only Node.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 

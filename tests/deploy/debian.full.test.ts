@@ -3,7 +3,8 @@
 // @covers deploy/debian deploy/licenses tools/release docs/install/production.md
 /**
  * Runs the Debian package under systemd on Debian 12, with the commands of the manual. The machines have no network, so
- * Caddy and ffmpeg are preinstalled, and Caddy signs its own certificate.
+ * Caddy, ffmpeg and libatomic1 are preinstalled, and Caddy signs its own certificate. uWebSockets.js is only on GitHub, so
+ * the package contains a fake, which does not load on the machines. .ci/smoke/debian checks the real library.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -19,10 +20,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { fetchUwsDirectory } from '../uws/uws-directory.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { readProgramVersion } from '../../platform/system/version.ts';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { writeFakeUws } from '../../tools/release/testing/fake-uws.ts';
+import { UWS_RELEASE } from '../../tools/release/uws.ts';
 import { LATEST_RELEASE } from '../../tools/releases.ts';
 import { parseBlocks, ROOT } from '../manual/blocks.ts';
 import { buildDebianSystem, buildReleasedPackage } from './debian-cache.ts';
@@ -33,7 +35,16 @@ const PRODUCTION = 'docs/install/production.md';
 const BACKUPS = 'docs/operate/backup-and-restore.md';
 const RECOVERY = 'docs/operate/recover-from-a-failure.md';
 const UPGRADES = 'docs/operate/upgrades.md';
-const PREINSTALLED = ['systemd-sysv', 'dbus', 'sudo', 'curl', 'ca-certificates', 'caddy', 'ffmpeg'];
+const PREINSTALLED = [
+  'systemd-sysv',
+  'dbus',
+  'sudo',
+  'curl',
+  'ca-certificates',
+  'caddy',
+  'ffmpeg',
+  'libatomic1',
+];
 const SERVER = 'https://chat.example.org';
 const SETTINGS = '/etc/parley/parley.env';
 const BUILD_TIMEOUT_MS = 20 * 60_000;
@@ -49,11 +60,11 @@ describe('the Debian package', () => {
     this.timeout(BUILD_TIMEOUT_MS);
     folder = mkdtempSync(join(tmpdir(), 'parley-debian-'));
     system = buildDebianSystem('bookworm', PREINSTALLED);
-    execFileSync(
-      'npm',
-      ['run', '-s', 'deb', '--', join(folder, 'dist'), '--uws', fetchUwsDirectory()],
-      { cwd: ROOT },
-    );
+    const uws = join(folder, 'uws');
+    writeFakeUws(uws, UWS_RELEASE.version);
+    execFileSync('npm', ['run', '-s', 'deb', '--', join(folder, 'dist'), '--uws', uws], {
+      cwd: ROOT,
+    });
     mkdirSync(join(folder, 'backups'));
     mounts = [
       { from: join(folder, 'dist'), to: '/dist', isReadOnly: true },
@@ -83,6 +94,19 @@ describe('the Debian package', () => {
       assert.ok(
         existsSync(machine.toHostPath('/usr/share/doc/parley/docs/reference/configuration.md')),
       );
+    });
+
+    it('runs Node 26, and depends on every library that its Node needs', async () => {
+      const node = '/usr/lib/parley/bin/node';
+      assert.match(await machine.sh(`${node} --version`), /^v26\./);
+      const names = (await machine.sh(`ldd ${node}`)).match(/\S+(?= => )/g) ?? [];
+      const owners = await machine.sh(
+        `dpkg --search ${names.map((name) => `'*/${name}'`).join(' ')}`,
+      );
+      const needed = new Set(owners.match(/^[^:\s]+(?=:)/gm));
+      const depends = await machine.sh(`dpkg-query --show --showformat='\${Depends}' parley`);
+      assert.ok(needed.has('libc6'), owners);
+      assert.deepEqual([...needed.difference(new Set(depends.split(/[ ,]+/)))], []);
     });
 
     it('contains only the versions in the lock file', () => {

@@ -3,7 +3,8 @@
 // @covers Dockerfile .dockerignore tools/package tools/release
 /**
  * Builds the Dockerfile with buildah, and runs the image without a container engine or a registry. The base image is a
- * stand-in for the official one: a minimal Debian with Node, npm and the user `node`.
+ * stand-in for the official one: a minimal Debian with Node, libatomic1, npm and the user `node`. The image omits
+ * uWebSockets.js, which is only on GitHub. .ci/smoke/image checks an image that includes it.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -23,7 +24,6 @@ import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { fetchUwsDirectory } from '../uws/uws-directory.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { buildDebianSystem } from './debian-cache.ts';
 import { assertLockedVersions } from './installed-packages.ts';
@@ -54,8 +54,8 @@ describe('the container image', () => {
     this.timeout(BUILD_TIMEOUT_MS);
     folder = mkdtempSync(join(tmpdir(), 'parley-image-'));
     await createBaseImage();
-    const uws = [`--volume=${fetchUwsDirectory()}:/mnt:ro`, '--build-arg=WITH_UWS=/mnt'];
-    await buildah('build', '--pull-never', '--tag=parley', ...uws, ...shareNetworkSettings(), ROOT);
+    const uws = '--build-arg=WITH_UWS=no';
+    await buildah('build', '--pull-never', '--tag=parley', uws, ...shareNetworkSettings(), ROOT);
     config = (JSON.parse(await buildah('inspect', 'parley')) as { Docker: { config: ImageConfig } })
       .Docker.config;
     // As in Docker, a new volume starts as a copy of the image's directory, including its owner.
@@ -102,9 +102,9 @@ describe('the container image', () => {
     assert.equal(statSync(join(folder, 'files/key/parley.key')).uid, NODE_UID);
   });
 
-  it('serves the advertised WebSocket port with uWebSockets.js', async () => {
+  it('serves the advertised WebSocket port', async () => {
     assert.match(await network.sh(`curl -fsS ${SERVER}/v1/meta`), /"ws:\/\/127\.0\.0\.2:8082\//);
-    assert.match(await network.sh('curl -si http://127.0.0.2:8082/'), /^uWebSockets: /m);
+    assert.match(await network.sh('curl -si http://127.0.0.2:8082/'), /^HTTP\/1\.1 200/);
   });
 
   it('has the admin command, and an ffmpeg that encodes H.264', async () => {
@@ -187,7 +187,7 @@ async function createBaseImage(): Promise<void> {
     'npm@11',
   );
   await buildah('from', '--name=base', 'scratch');
-  await buildah('add', 'base', buildDebianSystem(suite), '/');
+  await buildah('add', 'base', buildDebianSystem(suite, ['libatomic1']), '/');
   await buildah('copy', 'base', local, '/usr/local');
   await buildah('config', '--env=PATH=/usr/local/bin:/usr/sbin:/usr/bin', 'base');
   await buildah('run', 'base', 'useradd', '--create-home', `--uid=${NODE_UID}`, 'node');

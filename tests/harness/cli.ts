@@ -68,11 +68,7 @@ export class CliRunner {
 }
 
 function getArguments(args: readonly string[]): string[] {
-  return [
-    '--disable-warning=ExperimentalWarning',
-    ...getNodeArguments(ENTRY_POINT),
-    ...withWorkspace(args),
-  ];
+  return [...getNodeArguments(ENTRY_POINT), ...withWorkspace(args)];
 }
 
 /** Tests use workspace accounts, so `token create` without `--app` requests the workspace. */

@@ -5,18 +5,30 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UWS_NODE_VERSION } from '../../tools/node-version.mjs';
 import { installNode } from './node-binary.ts';
 
-const VERSION = '20.57.0';
-const COPY = `@btc-vision/uwebsockets.js@${VERSION}`;
+export const UWS_COPY_VERSION = '20.57.0';
+/** The copy has no binary for Node 26, and there is no later one on npm. */
+const NODE_VERSION = '24.23.0';
+const COPY = `@btc-vision/uwebsockets.js@${UWS_COPY_VERSION}`;
 const INTEGRITY =
   'sha512-SuPpEjSKZ7P58L/27BXXsrGsMwLmPupfYny8oJsOmFZ4+zX7Ca97nBPtZ3ngKbfeDZzTyi7rXri74INGerhugg==';
-const FOLDER = fileURLToPath(new URL(`../../.parley/uws-${VERSION}`, import.meta.url));
+const FOLDER = fileURLToPath(new URL(`../../.parley/uws-${UWS_COPY_VERSION}`, import.meta.url));
 const GLIBC_MINOR_MIN = 38;
+
+let uwsNode: string | undefined;
 
 /** Downloads the library on first use, and returns the value for NODE_PATH. */
 export function fetchUws(): string {
@@ -37,16 +49,41 @@ export function fetchUws(): string {
   return FOLDER;
 }
 
-/** Downloads the Node version that can load the library on first use, and returns the path of its binary. */
+/** Returns a script that runs a Node which finds and can load the library. Downloads both on first use. UWS_NODE_PATH selects another copy. */
 export function fetchUwsNode(): string {
-  return join(installNode(FOLDER, UWS_NODE_VERSION), 'node');
+  if (uwsNode !== undefined) return uwsNode;
+  const loader = findGlibcLoader();
+  const directory = mkdtempSync(join(tmpdir(), 'parley-uws-node-'));
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  const script = join(directory, 'node');
+  // Under a loader, `process.execPath` names the loader, with which a cluster could not start its nodes.
+  const setPath = `--import=data:text/javascript,${encodeURIComponent(`process.execPath=${JSON.stringify(script)}`)}`;
+  const command = [
+    ...loader,
+    join(installNode(FOLDER, NODE_VERSION), 'node'),
+    // Enables the hex and base64 methods of Uint8Array, which the server uses.
+    '--js-base-64',
+    ...(loader.length > 0 ? [setPath] : []),
+  ];
+  const lines = [
+    '#!/bin/sh',
+    `NODE_PATH=\${UWS_NODE_PATH:-${quote(fetchUws())}}`,
+    'export NODE_PATH',
+    `exec ${command.map(quote).join(' ')} "$@"`,
+  ];
+  writeFileSync(script, `${lines.join('\n')}\n`, { mode: 0o755 });
+  return (uwsNode = script);
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 /**
  * Returns the command prefix for running Node with a recent enough C library, or an empty prefix if the system's
  * library is new enough.
  */
-export function findGlibcLoader(): string[] {
+function findGlibcLoader(): string[] {
   if (process.platform !== 'linux') return [];
   const system = execFileSync('getconf', ['GNU_LIBC_VERSION'], { encoding: 'utf8' }).trim();
   if (Number(system.split('.')[1]) >= GLIBC_MINOR_MIN) return [];

@@ -9,11 +9,12 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 
@@ -26,15 +27,19 @@ describe('setup', function () {
 
   beforeEach(() => {
     project = mkdtempSync(join(tmpdir(), 'parley-setup-'));
-    for (const name of ['setup.mjs', 'npm.mjs', 'node-version.mjs', 'find-node.mjs', 'node.sh'])
+    for (const name of ['setup.mjs', 'npm.mjs', 'check-node.cjs'])
       cpSync(join(ROOT, 'tools', name), join(project, 'tools', name));
     for (const folder of ['clients/sdk', 'clients/server-node', 'clients/react', 'clients/web'])
       writeManifest(folder, {});
     for (const name of ['ws', 'mocha']) writeManifest(`local/${name}`, { name });
+    const { start, cluster, parley } = JSON.parse(
+      readFileSync(join(ROOT, 'package.json'), 'utf8'),
+    ).scripts;
     writeManifest('.', {
+      scripts: { start, cluster, parley },
       dependencies: { ws: 'file:local/ws' },
       devDependencies: { mocha: 'file:local/mocha' },
-      peerDependencies: { 'uWebSockets.js': '^20.57.0' },
+      peerDependencies: { 'uWebSockets.js': '^20.67.0' },
       peerDependenciesMeta: { 'uWebSockets.js': { optional: true } },
     });
     writeFileSync(join(project, 'package-lock.json'), '{"lockfileVersion":3,"packages":{}}');
@@ -52,22 +57,18 @@ describe('setup', function () {
     assert.ok(has('node_modules/mocha'), 'an update keeps the development tools');
   });
 
-  it('keeps an operator-installed uWebSockets.js, and programs can find it', () => {
-    writeManifest(`.parley/uws/${UWS}`, { name: 'uWebSockets.js', version: '20.57.0' });
+  it('keeps an operator-installed uWebSockets.js, and the commands that start a server find it', () => {
+    writeManifest(`.parley/uws/${UWS}`, { name: 'uWebSockets.js', version: '20.69.0' });
     runSetup();
-    const program = `require('uWebSockets.js/package.json').version`;
-    const { stdout, stderr } = spawnSync('sh', ['tools/node.sh', '-p', program], {
-      cwd: project,
-      env: { PATH: `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}` },
-      encoding: 'utf8',
-    });
-    assert.equal(stdout, '20.57.0\n', stderr);
-  });
-
-  it('removes the third-party copy of uWebSockets.js that earlier versions installed', () => {
-    writeManifest(UWS, { name: '@btc-vision/uwebsockets.js', version: '20.57.0' });
-    runSetup();
-    assert.ok(!has(UWS));
+    const program = `import { createRequire } from 'node:module';
+      console.log(createRequire(import.meta.url)('uWebSockets.js/package.json').version);`;
+    for (const name of ['start.mjs', 'run.mjs'])
+      writeFileSync(join(project, 'tools', name), program);
+    for (const script of ['start', 'cluster', 'parley']) {
+      const options = { cwd: project, encoding: 'utf8' } as const;
+      const { stdout, stderr } = spawnSync('npm', ['run', '-s', script], options);
+      assert.equal(stdout, '20.69.0\n', stderr);
+    }
   });
 
   function writeManifest(folder: string, fields: object): void {

@@ -1,8 +1,11 @@
 // @requires openssl uws
-// @covers gateways/websocket server/threads/fast-port
-/** Tests the real uWebSockets.js, both against the WebSocket transport contract and in a server process. */
+// @covers gateways/websocket server/threads/fast-port tools/release/uws
+/**
+ * Tests the real uWebSockets.js, both against the WebSocket transport contract and in a server process. The tests' copy is
+ * older than the release in the packages, and runs on an older Node.
+ */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, before, describe, it } from 'mocha';
@@ -15,23 +18,18 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { setUpTls } from '../../bench/load/tls.ts';
-import { fetchUws, fetchUwsNode, findGlibcLoader } from '../harness/uws-library.ts';
-import { fetchUwsDirectory } from './uws-directory.ts';
-import { addUws } from '../../tools/release/uws.ts';
+import { fetchUws, fetchUwsNode, UWS_COPY_VERSION } from '../harness/uws-library.ts';
+import { addUws, UWS_RELEASE } from '../../tools/release/uws.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TIMEOUT_MS = 180_000;
 
 describe('uWebSockets.js', () => {
-  let loader: string[] = [];
   let node = '';
-  let env: Record<string, string> = {};
   let server: ServerUnderTest | undefined;
 
   before(() => {
-    loader = findGlibcLoader();
     node = fetchUwsNode();
-    env = { NODE_PATH: fetchUws() };
   });
   afterEach(async () => {
     await server?.remove();
@@ -40,39 +38,35 @@ describe('uWebSockets.js', () => {
 
   it('passes the WebSocket contract and renews TLS certificates', () => {
     // Avoid bin/mocha.js, which would respawn Node without the loader.
-    const [command, ...args] = [...loader, node, 'node_modules/mocha/lib/cli/cli.js'];
+    const mocha = 'node_modules/mocha/lib/cli/cli.js';
     const { status, stdout, stderr } = spawnSync(
-      command,
-      [...args, '--exit', '--timeout', '60000', 'tests/uws/uws-contract.ts'],
-      { cwd: ROOT, env: { ...process.env, ...env }, encoding: 'utf8', timeout: TIMEOUT_MS },
+      node,
+      [mocha, '--exit', '--timeout', '60000', 'tests/uws/uws-contract.ts'],
+      { cwd: ROOT, encoding: 'utf8', timeout: TIMEOUT_MS },
     );
     assert.equal(status, 0, stdout + stderr);
     assert.match(stdout, /WebSocket over uWebSockets\.js[^]* [1-9]\d* passing/);
   });
 
   it('serves the port that /v1/meta announces, and the server stops cleanly', async () => {
-    server = new ServerUnderTest({ within: loader, node, env });
+    server = new ServerUnderTest({ node });
     const url = await startAndChat(server, 'serving WebSockets with uWebSockets.js');
     assert.notEqual(url.port, new URL(server.url).port);
     assert.equal(await server.stop(), 0, server.log);
   });
 
   it('shares a free port among three gateway threads, and the server stops cleanly', async () => {
-    server = new ServerUnderTest({
-      within: loader,
-      node,
-      env: { ...env, PARLEY_GATEWAY_THREADS: '3' },
-    });
+    server = new ServerUnderTest({ node, env: { PARLEY_GATEWAY_THREADS: '3' } });
     await reachThreeThreads(server, await startAndChat(server, 'with uWebSockets.js'));
     assert.equal(await server.stop(), 0, server.log);
   });
 
   it('needs no setting with TLS, where the SDK moves to it and other clients keep the HTTP port', async () => {
     const tls = { ...setUpTls(), PARLEY_GATEWAY_THREADS: '2' };
-    server = new ServerUnderTest({ within: loader, node, env: tls });
-    const abi = execFileSync(node, ['-p', 'process.versions.modules'], { encoding: 'utf8' }).trim();
-    addUws(server.root, { source: fetchUwsDirectory(), abi });
-    await server.start({ NODE_PATH: join(server.root, 'node_modules') });
+    server = new ServerUnderTest({ node, env: tls });
+    const release = { ...UWS_RELEASE, version: UWS_COPY_VERSION };
+    addUws(server.root, { source: join(fetchUws(), 'uWebSockets.js'), node, release });
+    await server.start({ UWS_NODE_PATH: join(server.root, 'node_modules') });
     const httpUrl = `${server.url.replace('http', 'ws')}/v1/ws`;
     assert.equal(await fetchWebSocketUrl(server), httpUrl);
 

@@ -88,7 +88,7 @@ function build(hash) {
   // A separate process keeps the bundler out of the server's memory, and the server's preloads out of the bundler.
   const { status, signal, error } = spawnSync(
     process.execPath,
-    ['--disable-warning=ExperimentalWarning', join(ROOT, 'tools/bundle/main.ts'), draft],
+    [join(ROOT, 'tools/bundle/main.ts'), draft],
     { env: { NODE_COMPILE_CACHE: COMPILE_CACHE }, stdio: ['ignore', 2, 2] },
   );
   const isCurrent = hashSources(ROOT) === hash;

@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { UWS_NODE_VERSION } from '../node-version.mjs';
 import { NPM } from '../npm.mjs';
+import { BUNDLED_NODE_VERSION } from './bundled-node.ts';
 import { log, readManifest, ROOT, run, unpack } from './commands.ts';
 import { buildDebianLauncher } from './debian-launcher.ts';
 import { NOTICES } from './notices.ts';
@@ -51,18 +51,13 @@ export async function buildDebianPackage(
   };
   cpSync(program, place('usr/lib/parley'), { recursive: true, verbatimSymlinks: true });
 
-  log(`Adding Node ${UWS_NODE_VERSION} ...`);
+  log(`Adding Node ${BUNDLED_NODE_VERSION} ...`);
   const node = `node-${PLATFORM}`;
   const pack = ['pack', '--loglevel=error', '--prefer-offline'];
-  run(NPM, [...pack, `${node}@${UWS_NODE_VERSION}`], work);
-  unpack(join(work, `${node}-${UWS_NODE_VERSION}.tgz`), join(work, 'node'));
+  run(NPM, [...pack, `${node}@${BUNDLED_NODE_VERSION}`], work);
+  unpack(join(work, `${node}-${BUNDLED_NODE_VERSION}.tgz`), join(work, 'node'));
   renameSync(join(work, 'node/bin/node'), place('usr/lib/parley/bin/node'));
-  const abi = run(
-    place('usr/lib/parley/bin/node'),
-    ['-p', 'process.versions.modules'],
-    work,
-  ).trim();
-  addUws(place('usr/lib/parley'), { source: uws, abi });
+  addUws(place('usr/lib/parley'), { source: uws, node: place('usr/lib/parley/bin/node') });
 
   for (const [name, path] of Object.entries(PLACES)) {
     const text = readSource(name);
@@ -76,7 +71,7 @@ export async function buildDebianPackage(
   const copyright = [
     readSource('copyright'),
     readFileSync(join(tree, 'usr/lib/parley', NOTICES), 'utf8'),
-    `${'='.repeat(80)}\nNode.js ${UWS_NODE_VERSION}\n`,
+    `${'='.repeat(80)}\nNode.js ${BUNDLED_NODE_VERSION}\n`,
     readFileSync(join(work, 'node/LICENSE'), 'utf8'),
   ];
   writeFileSync(place('usr/share/doc/parley/copyright'), copyright.join('\n'));

@@ -36,7 +36,7 @@ const TARGETS: Readonly<Record<string, (folder: string) => void | Promise<void>>
   sbom: (folder) => writeSbom(getProgram(), folder),
   program(folder) {
     assembleProgram(join(folder, 'parley'));
-    addUws(join(folder, 'parley'), { source: uws, abi: process.versions.modules });
+    addUws(join(folder, 'parley'), { source: uws, node: process.execPath });
   },
 };
 

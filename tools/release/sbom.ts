@@ -1,8 +1,8 @@
 /** Writes a CycloneDX SBOM with the server's packages for all platforms, the web client's libraries, PostgreSQL, Node and uWebSockets.js. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { UWS_NODE_VERSION } from '../node-version.mjs';
 import { NPM } from '../npm.mjs';
+import { BUNDLED_NODE_VERSION } from './bundled-node.ts';
 import { readManifest, run, writeJson } from './commands.ts';
 import { WEB_NOTICES } from './notices.ts';
 import { listPostgresComponents } from './postgres-components.ts';
@@ -32,12 +32,12 @@ export function writeSbom(program: string, folder: string): void {
     }),
   );
   const node = {
-    'bom-ref': `node@${UWS_NODE_VERSION}`,
+    'bom-ref': `node@${BUNDLED_NODE_VERSION}`,
     type: 'platform',
     name: 'node',
-    version: UWS_NODE_VERSION,
+    version: BUNDLED_NODE_VERSION,
     description: 'Included only in the Debian package',
-    purl: `pkg:generic/node@${UWS_NODE_VERSION}`,
+    purl: `pkg:generic/node@${BUNDLED_NODE_VERSION}`,
   };
   const uws = {
     'bom-ref': `uWebSockets.js@${UWS_RELEASE.version}`,

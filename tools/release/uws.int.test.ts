@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { BUNDLED_PACKAGE, loadUws } from '../../gateways/websocket/uws-library.ts';
 import { NOTICES } from './notices.ts';
+import { UWS_BINARY, writeFakeUws } from './testing/fake-uws.ts';
 import { addUws, type UwsRelease } from './uws.ts';
-
-const BINARY = `uws_${process.platform}_${process.arch}_137.node`;
 
 describe('adding uWebSockets.js to a program', () => {
   let folder = '';
@@ -26,21 +25,17 @@ describe('adding uWebSockets.js to a program', () => {
     return git('rev-parse', 'HEAD');
   }
 
-  const add = (source: string, change: Partial<UwsRelease> = {}, abi = '137'): void =>
-    addUws(program, { source, abi, release: { ...release, ...change } });
+  const add = (source: string, change: Partial<UwsRelease> = {}): void =>
+    addUws(program, { source, node: process.execPath, release: { ...release, ...change } });
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'parley-add-uws-'));
     program = join(folder, 'program');
     const repository = join(folder, 'upstream');
-    for (const path of [program, repository]) mkdirSync(path);
-    const pinned = commit(repository, {
-      'package.json': '{"version":"1.2.3"}',
-      'uws.js': `exports.from = 'the pinned commit';`,
-      [BINARY]: '',
-      'uws_win32_x64_137.node': '',
-    });
-    commit(repository, { 'uws.js': `exports.from = 'a later commit';` });
+    mkdirSync(program);
+    writeFakeUws(repository, '1.2.3');
+    const pinned = commit(repository, { 'uws_win32_x64_147.node': '' });
+    commit(repository, { 'uws.js': `throw new Error('a later commit');` });
     release = { repository, version: '1.2.3', commit: pinned };
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -48,9 +43,9 @@ describe('adding uWebSockets.js to a program', () => {
   it('installs the pinned commit where the server finds it, with one binary and the licenses', () => {
     add('yes');
     const loaded = loadUws(join(program, 'dist/server.js'));
-    assert.deepEqual(loaded, { library: { from: 'the pinned commit' }, isBundled: true });
+    assert.deepEqual([typeof loaded.library?.App, loaded.isBundled], ['function', true]);
     const files = readdirSync(join(program, 'node_modules', BUNDLED_PACKAGE));
-    assert.deepEqual(files.toSorted(), ['package.json', 'uws.js', BINARY]);
+    assert.deepEqual(files.toSorted(), ['package.json', 'uws.js', UWS_BINARY]);
     const notices = readFileSync(join(program, NOTICES), 'utf8');
     assert.match(notices, /^uWebSockets\.js 1\.2\.3[^]*--- BoringSSL ---[^]*--- LSQUIC/m);
   });
@@ -61,7 +56,17 @@ describe('adding uWebSockets.js to a program', () => {
 
   it('rejects a local copy of another version, or without the binary', () => {
     assert.throws(() => add(release.repository, { version: '1.2.4' }), /has version 1\.2\.3/);
-    assert.throws(() => add(release.repository, {}, '999'), /has no uws_\w+_999\.node/);
+    rmSync(join(release.repository, UWS_BINARY));
+    assert.throws(() => add(release.repository), /has no uws_\w+\.node/);
+  });
+
+  it('rejects a copy that does not load', () => {
+    assert.throws(() => add(release.repository), /did not load[^]*--uws no[^]*a later commit/);
+  });
+
+  it('rejects a copy that loads but does not carry the message', () => {
+    writeFakeUws(release.repository, '1.2.3', 'data.slice(1)');
+    assert.throws(() => add(release.repository), /did not echo the message/);
   });
 
   it('can omit the library', () => {

@@ -1,4 +1,5 @@
-/** Adds uWebSockets.js to a program, with only the binary for one Node version on this machine's architecture. */
+/** Adds uWebSockets.js to a program, with only the binary for its Node on this machine's architecture, and checks that it works. */
+import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
   cpSync,
@@ -22,15 +23,15 @@ export interface UwsRelease {
 /** Git verifies every file against the commit ID, whereas a tag can be moved. */
 export const UWS_RELEASE: UwsRelease = {
   repository: 'https://github.com/uNetworking/uWebSockets.js.git',
-  version: '20.57.0',
-  commit: 'fcfc622a4286909593b7f390056d89e0ca3b56b9',
+  version: '20.69.0',
+  commit: 'dddd8ffd1b2c28a66022160923ca92f064cdacb4',
 };
 
 interface UwsOptions {
   /** `yes` to download the release, `no` to omit the library, or a directory with the release's files. */
   readonly source: string;
-  /** The `process.versions.modules` of the Node that runs the program. */
-  readonly abi: string;
+  /** The Node binary that runs the program. */
+  readonly node: string;
   readonly release?: UwsRelease;
 }
 
@@ -39,26 +40,30 @@ const NAME = 'uWebSockets.js';
 const BUNDLED_PACKAGE = `${NAME}-bundled`;
 const ALTERNATIVES =
   'pass --uws with a directory that has a copy, or --uws no to use the ws library';
+const PROBE = join(import.meta.dirname, 'uws-probe.ts');
+const PROBE_MS_MAX = 60_000;
 
-export function addUws(program: string, { source, abi, release = UWS_RELEASE }: UwsOptions): void {
+export function addUws(program: string, { source, node, release = UWS_RELEASE }: UwsOptions): void {
   if (source === 'no') return;
   const { version } = release;
   log(`Adding ${NAME} ${version} ...`);
   const work = mkdtempSync(join(tmpdir(), 'parley-uws-'));
   try {
     const folder = source === 'yes' ? download(release, work) : source;
+    const abi = run(node, ['-p', 'process.versions.modules'], work).trim();
     const files = ['uws.js', `uws_${process.platform}_${process.arch}_${abi}.node`];
     for (const file of ['package.json', ...files])
       if (!existsSync(join(folder, file)))
         throw new Error(`the copy of ${NAME} in ${folder} has no ${file}: ${ALTERNATIVES}`);
     const found = readManifest(folder).version;
     if (found !== version)
-      throw new Error(`${folder} has version ${found}: use ${NAME} ${version}, which is tested`);
+      throw new Error(`${folder} has version ${found}: use ${NAME} ${version}`);
     const target = join(program, 'node_modules', BUNDLED_PACKAGE);
     mkdirSync(target, { recursive: true });
     for (const file of files) cpSync(join(folder, file), join(target, file), { dereference: true });
     const license = 'Apache-2.0';
     writeJson(join(target, 'package.json'), { name: NAME, version, license, main: 'uws.js' });
+    probe(node, target);
     const text = readFileSync(join(ROOT, 'deploy/licenses/uwebsockets.txt'), 'utf8');
     appendFileSync(
       join(program, NOTICES),
@@ -67,6 +72,25 @@ export function addUws(program: string, { source, abi, release = UWS_RELEASE }: 
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+/** The server falls back to `ws` if the library does not load, so a faulty copy would otherwise go unnoticed. */
+function probe(node: string, folder: string): void {
+  const { status, signal, stderr, error } = spawnSync(node, [PROBE, folder], {
+    encoding: 'utf8',
+    timeout: PROBE_MS_MAX,
+  });
+  if (status === 0) return log(`${NAME} loads and carries a message.`);
+  // The package also supports systems that are too old for the library, so they must be able to build it.
+  const [, glibc] = /`(GLIBC_[\d.]+)' not found/.exec(stderr) ?? [];
+  if (glibc !== undefined)
+    return log(
+      `WARNING: ${NAME} is included but not checked, because this machine lacks ${glibc}. On such machines, the server uses ws. To check the library, build on a newer system.`,
+    );
+  const why = error?.message ?? signal ?? `exit code ${status}`;
+  throw new Error(
+    `${NAME} did not load and carry a message (${why}): ${ALTERNATIVES}\n${stderr.trim()}`,
+  );
 }
 
 /** Returns `folder`, which then contains the release. */

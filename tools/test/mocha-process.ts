@@ -165,7 +165,7 @@ function buildMochaArguments(
 ): string[] {
   const pattern = omitted.map((title) => title.replace(/[^\w ]/g, '\\$&')).join('|');
   return [
-    ...['--unhandled-rejections=strict', '--disable-warning=ExperimentalWarning', MOCHA],
+    ...['--unhandled-rejections=strict', MOCHA],
     ...['--config', CONFIG, '--exit', '--timeout', String(LIMITS[kind].testMs)],
     ...['--reporter', 'json', '--reporter-option', `output=${reportFile}`],
     ...['--require', PROPERTY_SEED],

@@ -5,8 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getLaunch, getNodeArguments, withLaunch } from '../../../tests/harness/checkout.ts';
-import { withLibrary } from '../../load/libraries.ts';
+import { getNodeArguments, withLaunch } from '../../../tests/harness/checkout.ts';
+import { fetchUwsNode } from '../../../tests/harness/uws-library.ts';
 import { waitForReadyUrl } from '../../../tests/harness/ready-line.ts';
 import { LOAD_SETTINGS } from '../../../tests/harness/settings.ts';
 import type { ServerUnderLoad } from '../../load/server-process.ts';
@@ -73,7 +73,7 @@ export async function startRelays(
     join(standIn, 'index.js'),
     `module.exports = require(${JSON.stringify(STAND_IN)});`,
   );
-  const execPath = await withLibrary('uws', () => Promise.resolve(getLaunch().node));
+  const execPath = fetchUwsNode();
   const files = [tls['PARLEY_TLS_CERT_FILE'], tls['PARLEY_TLS_KEY_FILE']].flatMap((f) => f ?? []);
   const urls: string[] = [];
   for (const [i, port] of (await findFreePorts(count)).entries()) {

@@ -36,7 +36,7 @@ describe('accounts copied to another PostgreSQL', () => {
 
   function copy(more: Readonly<Record<string, string>>): readonly [number | null, string] {
     const env = { ...CLEAN_ENV, ...server.settings, ...more };
-    const args = ['--disable-warning=ExperimentalWarning', PARLEY, 'user', 'copy'];
+    const args = [PARLEY, 'user', 'copy'];
     const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
     return [status, stderr];
   }

@@ -57,7 +57,7 @@ describe('monitoring', () => {
 
   async function traced(message: string, ...more: readonly string[]): Promise<string> {
     const env = { ...process.env, ...server.settings };
-    const args = ['--disable-warning=ExperimentalWarning', PARLEY, 'trace', message, ...more];
+    const args = [PARLEY, 'trace', message, ...more];
     const { stdout, stderr } = await run(process.execPath, args, { env });
     return stdout + stderr;
   }

@@ -13,11 +13,6 @@ import { MediaClient } from '../../harness/users/media-client.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
-/**
- * Node 22 prints a warning when it runs TypeScript. The real commands suppress it, both in a source checkout and in the
- * installed package.
- */
-const QUIET = '--disable-warning=ExperimentalWarning';
 const PASSWORD = 'correct horse';
 /** A name with awkward characters that the server accepts: C1 controls, a line break and a direction override. */
 const HOSTILE = 'Eve\u009b2J\u0085\u202e\u2028漢';
@@ -35,7 +30,7 @@ describe('operator commands', () => {
 
   async function parley(args: readonly string[], input = ''): Promise<CommandResult> {
     const env = { ...CLEAN_ENV, ...server.settings };
-    const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
+    const child = spawn(process.execPath, [PARLEY, ...args], { env });
     let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
     child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
@@ -65,7 +60,7 @@ describe('operator commands', () => {
 
   it('`status | head -1` exits without a stack trace after head exits', async () => {
     const env = { ...CLEAN_ENV, ...server.settings };
-    const child = spawn(process.execPath, [QUIET, PARLEY, 'status'], { env });
+    const child = spawn(process.execPath, [PARLEY, 'status'], { env });
     child.stdout.destroy();
     let stderr = '';
     child.stderr.on('data', (bytes: Buffer) => (stderr += bytes.toString()));

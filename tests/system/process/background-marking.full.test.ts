@@ -1,20 +1,13 @@
 // @requires linux
-// @covers platform/system/background-marking server/threads/heap-flags server/threads/large-heaps tools/node-version
-/** Background marking relies on undocumented behavior of V8. This file checks that behavior on each listed version. */
+// @covers platform/system/background-marking server/threads/heap-flags server/threads/large-heaps
+/** Background marking relies on undocumented behavior of V8. This file checks that behavior on the Node that runs it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { after, before, describe, it } from 'mocha';
+import { after, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import {
-  CHECKED_VERSIONS,
-  type MarkingState,
-} from '../../../platform/system/background-marking.ts';
-import { UWS_NODE_VERSION } from '../../../tools/node-version.mjs';
-import { installNode } from '../../harness/node-binary.ts';
+import type { MarkingState } from '../../../platform/system/background-marking.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';
 import { findRepeatedSeeds } from './random-seeds.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
@@ -31,9 +24,9 @@ const LIVE_MB_MIN = 200;
 const WAIT_MS = 120_000;
 
 /** Returns the full collections of the large heap, from V8's trace. `load` holds the program's arguments. */
-async function collect(node: string, state: MarkingState, load: number[]): Promise<Collection[]> {
+async function collect(state: MarkingState, load: number[]): Promise<Collection[]> {
   const { stdout, stderr } = await promisify(execFile)(
-    node,
+    process.execPath,
     ['--no-warnings', '--expose-gc', PROGRAM, ...load.map(String)],
     { maxBuffer: Infinity, timeout: WAIT_MS },
   );
@@ -63,46 +56,28 @@ async function collect(node: string, state: MarkingState, load: number[]): Promi
 
 describe('background marking', function () {
   this.timeout(2 * WAIT_MS);
-  let folder = '';
-  before(() => void (folder = mkdtempSync(join(tmpdir(), 'parley-marking-'))));
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('is checked on every Node version that Parley requires or ships', () => {
-    const manifest = readFileSync(join(import.meta.dirname, '../../../package.json'), 'utf8');
-    const { engines } = JSON.parse(manifest) as { engines: { node: string } };
-    assert.deepEqual(
-      Object.values(CHECKED_VERSIONS).map(({ node }) => node),
-      [UWS_NODE_VERSION, engines.node].map((range) => Number(/\d+/.exec(range)?.[0])),
-    );
+  it('leaves nine tenths of the marking of a large heap to a helper thread', async () => {
+    const collections = await collect('active', [1500, 3, 0]);
+    const [, median = 0] = collections.map((one) => one.helperShare).toSorted((a, b) => a - b);
+    assert.ok(median > 0.9, JSON.stringify(collections));
   });
 
-  for (const { node: major } of Object.values(CHECKED_VERSIONS))
-    describe(`with Node ${major}`, () => {
-      let node = '';
-      before(() => void (node = join(installNode(folder, String(major)), 'node')));
+  it('bounds the heap while busy threads compete with the helper', async () => {
+    const collections = await collect('active', [40_000, 2, 3]);
+    const isBounded = collections.every(({ heapSize }) => heapSize < 2.5);
+    assert.ok(isBounded, JSON.stringify(collections));
+  });
 
-      it('leaves nine tenths of the marking of a large heap to a helper thread', async () => {
-        const collections = await collect(node, 'active', [1500, 3, 0]);
-        const [, median = 0] = collections.map((one) => one.helperShare).toSorted((a, b) => a - b);
-        assert.ok(median > 0.9, JSON.stringify(collections));
-      });
-
-      it('bounds the heap while busy threads compete with the helper', async () => {
-        const collections = await collect(node, 'active', [40_000, 2, 3]);
-        const isBounded = collections.every(({ heapSize }) => heapSize < 2.5);
-        assert.ok(isBounded, JSON.stringify(collections));
-      });
-
-      it('leaves random numbers and hash seeds random, unlike the same flag at launch', async () => {
-        assert.deepEqual(await findRepeatedSeeds(node), {
-          state: 'active',
-          hashSeeds: 10,
-          repeated: [],
-        });
-        const { repeated } = await findRepeatedSeeds(node, ['--predictable']);
-        assert.equal(repeated.length, 11);
-      });
+  it('leaves random numbers and hash seeds random, unlike the same flag at launch', async () => {
+    assert.deepEqual(await findRepeatedSeeds(), {
+      state: 'active',
+      hashSeeds: 10,
+      repeated: [],
     });
+    const { repeated } = await findRepeatedSeeds(['--predictable']);
+    assert.equal(repeated.length, 11);
+  });
 
   describe('in a server', () => {
     const ballast = `if (process.argv[1]?.includes('gateway-thread'))

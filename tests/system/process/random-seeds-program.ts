@@ -12,10 +12,9 @@ import {
   setBackgroundMarking,
 } from '../../../platform/system/background-marking.ts';
 
-/** Node 22 cannot report its hash seed. */
 const SAMPLE = `({
   random: Math.random(),
-  hashSeed: process.getBuiltinModule('module').createRequire('/')('internal/test/binding').internalBinding('v8').getHashSeed?.().toString(),
+  hashSeed: process.getBuiltinModule('module').createRequire('/')('internal/test/binding').internalBinding('v8').getHashSeed().toString(),
 })`;
 
 async function startThread(): Promise<() => Promise<unknown>> {

@@ -7,6 +7,6 @@ import { findRepeatedSeeds } from './random-seeds.ts';
 
 describe('background marking', () => {
   it('leaves random numbers and hash seeds random in every thread and child process', async () => {
-    assert.deepEqual((await findRepeatedSeeds(process.execPath)).repeated, []);
+    assert.deepEqual((await findRepeatedSeeds()).repeated, []);
   });
 });

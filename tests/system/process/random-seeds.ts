@@ -13,12 +13,11 @@ const PROGRAM = join(import.meta.dirname, 'random-seeds-program.ts');
 
 /** Runs the program twice, and returns the places whose values occurred more than once. */
 export async function findRepeatedSeeds(
-  node: string,
   flags: readonly string[] = [],
 ): Promise<{ readonly state: string; readonly hashSeeds: number; readonly repeated: string[] }> {
   const run = async (): Promise<Output> => {
     const args = [...flags, '--expose-internals', '--no-warnings', PROGRAM];
-    return JSON.parse((await promisify(execFile)(node, args)).stdout) as Output;
+    return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout) as Output;
   };
   const [first, second] = await Promise.all([run(), run()]);
   const values = [first, second].flatMap(({ samples }, turn) =>

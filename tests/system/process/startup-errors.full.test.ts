@@ -98,7 +98,7 @@ describe('a first start without a network', () => {
       'clients/server-node/package.json',
       'clients/react/package.json',
       'clients/web/package.json',
-      'tools/node-version.mjs',
+      'tools/check-node.cjs',
       'tools/npm.mjs',
       'tools/setup.mjs',
       'tools/start.mjs',

@@ -1,2 +1,0 @@
-export const BUNDLED_NODE_VERSION: string;
-export const UWS_NODE_VERSION: string;
