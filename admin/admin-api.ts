@@ -2,7 +2,7 @@
  * Operators can reach a node through the socket in its data directory or, if the node serves clients, over its HTTP
  * port. Both paths lead to the same handler.
  */
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
-import { NOOP_LOGGER } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/monitoring/observe.ts';
 import type { ConfigOrigins } from '../platform/config/config.ts';
 import { LiveSettings } from './live-settings.ts';
 import { REAL_CLOCK } from '../platform/system/real-time.ts';

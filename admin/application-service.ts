@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for applications. */
 import { badField } from '../api/validation/field-errors.ts';
-import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../core/application.ts';
+import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../core/rules/application.ts';
 import type { UserId } from '../core/ids.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/applications_pb.ts';

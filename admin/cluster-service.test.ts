@@ -7,7 +7,7 @@ import type { StoreReport } from '../broker/runtime/peers/store-report.ts';
 import { TestCluster } from '../broker/runtime/testing/test-cluster.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { ReplicaId } from '../core/ids.ts';
-import { NOOP_LOGGER } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/monitoring/observe.ts';
 import { waitFor } from '../core/testing/wait-for.ts';
 import { getCodec } from '../proto/codec.ts';
 import {

@@ -4,11 +4,11 @@
  */
 import { createHash, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { UserHint } from '../core/user-hint.ts';
+import type { UserHint } from '../core/wire/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../core/errors.ts';
-import type { Logger, Metered, MetricSample } from '../core/observe.ts';
-import type { SlowOperation } from '../core/slow-log.ts';
+import type { Logger, Metered, MetricSample } from '../core/monitoring/observe.ts';
+import type { SlowOperation } from '../core/monitoring/slow-log.ts';
 import { splitIds, joinIds } from '../api/sync/changes.ts';
 import { computeLoad, type GatewayAddress } from '../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
@@ -22,7 +22,7 @@ import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
 import { formatIdentity, type Cluster } from '../platform/data-directory/cluster.ts';
 import { hasRole, getAdvertisedRoles } from '../platform/config/config.ts';
 import type { Backups } from '../services/recovery/backup/backups.ts';
-import type { LiveConnection } from '../core/live-connection.ts';
+import type { LiveConnection } from '../core/wire/live-connection.ts';
 import type { Config, Role } from '../platform/config/config-table.ts';
 import { readProgramVersion } from '../platform/system/version.ts';
 import {

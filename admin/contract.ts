@@ -8,9 +8,9 @@ import type { Administration } from '../services/accounts/identity/administratio
 import type { Identity } from '../services/accounts/identity/identity.ts';
 import type { UserGroups } from '../services/team/user-groups/user-groups.ts';
 import type { LiveSettings } from './live-settings.ts';
-import type { SlowOperation } from '../core/slow-log.ts';
+import type { SlowOperation } from '../core/monitoring/slow-log.ts';
 import type { Hop } from '../gateways/live/quality/recent-hops.ts';
-import type { UserHint } from '../core/user-hint.ts';
+import type { UserHint } from '../core/wire/user-hint.ts';
 import type { LiveConnection } from '../services/push/live-users.ts';
 
 export interface AdminAccounts {

@@ -1,5 +1,5 @@
 /** The operator's view of groups: names, sizes and members, read from the conversations themselves. */
-import { BUILT_IN } from '../core/application.ts';
+import { BUILT_IN } from '../core/rules/application.ts';
 import type { Clock } from '../core/clock.ts';
 import { hex } from '../core/bytes.ts';
 import { ParleyError, fieldError, ignoreReason } from '../core/errors.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
-import { NOOP_LOGGER } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/monitoring/observe.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import { createListHandler } from '../admin/settings-service.ts';

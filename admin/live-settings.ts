@@ -4,7 +4,7 @@
  * it.
  */
 import { ParleyError } from '../core/errors.ts';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import type { PgSettings, StoredSetting } from '../platform/config/pg-settings.ts';
 import {
   applyConfigChanges,

@@ -14,7 +14,7 @@ import { formatNodeList } from '../platform/config/node-lists.ts';
 import type { Membership } from '../cluster/membership/membership.ts';
 import type { Random } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
-import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../core/node-ids.ts';
+import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../core/wire/node-ids.ts';
 import type { Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import { formatKey } from '../storage-engine/key-file.ts';

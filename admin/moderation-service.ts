@@ -1,7 +1,7 @@
 /** Moderates conversations as the system user, so that an admin does not need to be a member. */
-import { COMMAND_KIND } from '../core/command.ts';
+import { COMMAND_KIND } from '../core/commands/command.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
-import { ROLE } from '../core/facts.ts';
+import { ROLE } from '../core/commands/facts.ts';
 import { parseId } from '../core/ids.ts';
 import { badField, requireOneOf } from '../api/validation/field-errors.ts';
 import type { Fields } from '../proto/codec.ts';

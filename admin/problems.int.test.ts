@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { gauge } from '../core/observe.ts';
+import { gauge } from '../core/monitoring/observe.ts';
 import { writeNodeCertificate } from '../cluster/links/certificate-files.ts';
 import { generateAuthority } from '../cluster/links/node-certificates.ts';
 import { REAL_CLOCK } from '../platform/system/real-time.ts';

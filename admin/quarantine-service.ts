@@ -1,6 +1,6 @@
 /** Lists and releases quarantines. A release that is interrupted leaves the remaining commands quarantined. */
-import { encodeCommand } from '../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID, QUARANTINE_ACTION } from '../core/command.ts';
+import { encodeCommand } from '../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID, QUARANTINE_ACTION } from '../core/commands/command.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import { parseId } from '../core/ids.ts';
 import { isShardFailure } from '../api/sync/availability.ts';

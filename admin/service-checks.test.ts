@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { Diagnosis } from '../core/diagnosis.ts';
+import type { Diagnosis } from '../core/monitoring/diagnosis.ts';
 import { diagnoseHosts } from '../platform/database/database-check.ts';
 import { describeProblem } from './service-checks.ts';
 

@@ -1,8 +1,8 @@
 /** Connects once to each configured external service, for `parley doctor`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { diagnoseTimeout, type Diagnosis } from '../core/diagnosis.ts';
+import { diagnoseTimeout, type Diagnosis } from '../core/monitoring/diagnosis.ts';
 import { toParleyError } from '../core/errors.ts';
-import { NOOP_LOGGER } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/monitoring/observe.ts';
 import { checkDatabase } from '../platform/database/database-check.ts';
 import { checkStandbys } from '../platform/database/standby-reads.ts';
 import { parseKafkaUrl } from '../platform/outbound/kafka-url.ts';

@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { requireOneOf } from '../api/validation/field-errors.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';

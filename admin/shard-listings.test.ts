@@ -6,7 +6,7 @@ import { DIRECT, sendMany } from '../broker/runtime/testing/test-commands.ts';
 import { TEST_LIMITS, TestNode } from '../broker/runtime/testing/test-node.ts';
 import { queryStore } from '../broker/service/testing/query-store.ts';
 import { hex } from '../core/bytes.ts';
-import { NO_ID } from '../core/command.ts';
+import { NO_ID } from '../core/commands/command.ts';
 import { encodeId, getSlot } from '../core/ids.ts';
 import type { Journal } from '../platform/journal/contract.ts';
 import { findMessage } from '../platform/journal/find-message.ts';

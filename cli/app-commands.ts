@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { fromJsonString, toBinary } from '@bufbuild/protobuf';
 import { Command } from 'commander';
-import { BUILT_IN_NAME } from '../core/application.ts';
+import { BUILT_IN_NAME } from '../core/rules/application.ts';
 import { ParleyError } from '../core/errors.ts';
 import { getCodec, type Plain } from '../proto/codec.ts';
 import type { ApplicationResponse } from '../proto/gen/parley/admin/v1/applications_pb.ts';

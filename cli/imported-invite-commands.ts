@@ -1,6 +1,6 @@
 /** `parley invite imported …`: gets imported users into their accounts. */
 import { Command } from 'commander';
-import { splitIntoChunks } from '../core/chunks.ts';
+import { splitIntoChunks } from '../core/collections/chunks.ts';
 import { fieldError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, listAll, printResult, withJson, withPagination } from './command-support.ts';

@@ -1,7 +1,7 @@
 /** Implements the `parley recover` command. */
 import { Command, InvalidArgumentError } from 'commander';
 import { toParleyError } from '../core/errors.ts';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import type { Config } from '../platform/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';

@@ -1,6 +1,6 @@
 /** `parley restore`. */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { NODE_ID_MAX } from '../core/node-ids.ts';
+import { NODE_ID_MAX } from '../core/wire/node-ids.ts';
 import { ParleyError } from '../core/errors.ts';
 import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import { parseNodeAddresses, type Config } from '../platform/config/config.ts';

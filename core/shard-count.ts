@@ -1,5 +1,5 @@
 /** The shard count doubles with each split: shard s of n hands half of its slots to shard s + n, which continues its log indexes. */
-import { splitIntoChunks } from './chunks.ts';
+import { splitIntoChunks } from './collections/chunks.ts';
 
 /** One shard per slot. */
 export const SHARDS_MAX = 4096;

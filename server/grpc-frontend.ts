@@ -1,7 +1,7 @@
 /** Runs the gRPC port on the main thread, with its own Link to the store. */
 import type { MessagePort } from 'node:worker_threads';
 import { setLogger } from '@grpc/grpc-js';
-import type { Logger, MetricSample } from '../core/observe.ts';
+import type { Logger, MetricSample } from '../core/monitoring/observe.ts';
 import { BrokerCalls } from '../gateways/grpc/broker-service.ts';
 import { DisabledSenders } from '../api/runtime/disabled-senders.ts';
 import { GrpcPort } from '../gateways/grpc/grpc-port.ts';
@@ -37,7 +37,7 @@ import { createSendContext } from '../platform/broker-client/send-context.ts';
 import { markTransferable } from '../cluster/links/rpc.ts';
 import { startTelemetry } from './monitoring/telemetry.ts';
 import type { GatewayCalls } from './threads/gateway-thread.ts';
-import type { ApplicationId } from '../core/application.ts';
+import type { ApplicationId } from '../core/rules/application.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
 import { ApplicationWork } from '../api/admission/application-work.ts';
 import { toRawIds, toUserIds } from '../api/methods/address.ts';

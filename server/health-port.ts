@@ -1,6 +1,6 @@
 /** The HTTP port of a node that does not serve users. It serves /livez, /readyz and /metrics in cleartext. */
 import type { Server } from 'node:http';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { ClientAddresses } from '../core/client-addresses.ts';
 import { HttpRouter } from '../gateways/http/http-router.ts';
 import { createHttp1Server } from '../gateways/http/http1-server.ts';

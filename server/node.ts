@@ -16,7 +16,7 @@ import {
 import { hex } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
-import type { Logger, MetricSample } from '../core/observe.ts';
+import type { Logger, MetricSample } from '../core/monitoring/observe.ts';
 import type { TokenLookup } from '../api/admission/service-tokens.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import { NodeDirectory } from '../services/accounts/applications/node-directory.ts';

@@ -8,7 +8,7 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { getGrpcWarnings } from '../platform/config/grpc-warnings.ts';
 import { createConfigCommand, hasRole, loadConfig } from '../platform/config/config.ts';
 import { divideMemory, getMemoryWarnings } from '../platform/config/memory-budget.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitWithTimeout } from '../broker/runtime/wait-with-timeout.ts';
 import { ParleyError } from '../core/errors.ts';
-import type { Logger } from '../core/observe.ts';
+import type { Logger } from '../core/monitoring/observe.ts';
 import { REAL_TIMERS } from '../platform/system/real-time.ts';
 
 export const CLIENTS_SHARE: number = 1 / 2;

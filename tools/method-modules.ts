@@ -7,7 +7,7 @@ import {
   type DescMethod,
   type DescService,
 } from '@bufbuild/protobuf';
-import { QUERY } from '../core/query.ts';
+import { QUERY } from '../core/wire/query.ts';
 import { scope } from '../proto/gen/parley/v1/options_pb.ts';
 import { getMethodName } from '../proto/method-name.ts';
 import { renderJsonTypes } from './json-types.ts';
@@ -125,7 +125,7 @@ function findQueryMessages(name: string, files: readonly DescFile[]): DescMessag
   return [`${stem}Query`, answer].map((wanted) => {
     const message = messages.find(({ typeName }) => typeName === wanted);
     if (message !== undefined) return message;
-    throw new Error(`core/query.ts lists ${name}: define that method or ${wanted} in proto/`);
+    throw new Error(`core/wire/query.ts lists ${name}: define that method or ${wanted} in proto/`);
   });
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { encodeId, newRawId, type UserId } from '../../core/ids.ts';
 import type { AuditEntry } from '../../services/accounts/audit/contract.ts';
 import { ITEMS_MAX, type Found } from './contract.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../core/clock.ts';
 import { ignoreReason } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { encodeId, parseId, splitRawIds, type UserId } from '../../core/ids.ts';
 import { toUserIds } from '../../api/methods/address.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';

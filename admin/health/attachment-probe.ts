@@ -3,7 +3,7 @@
  * leave. An uploader can also delete an attached file, so the result is a note and does not fail the check.
  */
 import { decodeId, encodeUuid, SEQUENCE_MAX, splitRawIds } from '../../core/ids.ts';
-import { getMediaIds } from '../../core/message-media.ts';
+import { getMediaIds } from '../../core/rules/message-media.ts';
 import type { BrokerJournal } from '../../platform/broker-client/broker-queries.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { ProbeResult } from './contract.ts';

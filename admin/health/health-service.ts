@@ -1,6 +1,6 @@
 /** Runs the health checks on request. Nothing runs unless an operator, the console or a metrics scrape requests it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { gauge, type MetricSample } from '../../core/observe.ts';
+import { gauge, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { CHECK_NAMES, evaluateChecks } from './checks.ts';

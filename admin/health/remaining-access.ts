@@ -1,6 +1,6 @@
 /** Finds the ways in which workspace content can still reach the backend of the tightened built-in application. */
-import { splitIntoChunks } from '../../core/chunks.ts';
-import { isApplicationOwned } from '../../core/conversation-owner.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
+import { isApplicationOwned } from '../../core/rules/conversation-owner.ts';
 import { encodeId, parseId, splitRawIds } from '../../core/ids.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readUserId, toUuid } from '../../platform/database/rows.ts';
@@ -21,7 +21,7 @@ const FIND_WEBHOOKS: Statement = {
   text: 'select 1 from parley_webhooks.webhooks where application is null and not is_removed',
   isRead: true,
 };
-/** The IDs of a named application's users start with a0 (core/application.ts). */
+/** The IDs of a named application's users start with a0 (core/rules/application.ts). */
 const LIST_USERS: Statement = {
   name: 'health_built_in_users',
   text: `select user_id from users where external_key is not null and user_id < 'a0000000-0000-0000-0000-000000000000'

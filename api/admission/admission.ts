@@ -3,7 +3,7 @@
  * decode the body. The method's handler validates and runs the request. A denied request counts toward the rate limit
  * too, so a caller who is over the limit gets RATE_LIMITED instead of the denial.
  */
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';

@@ -1,5 +1,5 @@
 /** An application's per-minute limit. Its tokens are counted separately, so that users cannot lock out the backend. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import { retryError, type ParleyError } from '../../core/errors.ts';
 import type { PolicyContext } from '../roles/confinement.ts';
 import type { RateLimits } from './rate-limits.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { ApplicationWork } from './application-work.ts';
 import { ACTIVE_MS, NodeActivity } from './node-activity.ts';

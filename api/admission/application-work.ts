@@ -3,7 +3,7 @@
  * reaches. A budget applies only while others use the node. The built-in application belongs to the operator, and has
  * no budget.
  */
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { ConnectionLimits } from '../validation/limits.ts';
 import { NodeActivity } from './node-activity.ts';

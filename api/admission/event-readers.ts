@@ -1,5 +1,5 @@
 /** Limits each named application's open event reads, which occupy the slots for users' calls while they wait. */
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import { ParleyError } from '../../core/errors.ts';
 
 const READERS_MAX = 256;

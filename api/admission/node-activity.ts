@@ -1,5 +1,5 @@
 /** Tracks who is using a node, so that a backend is paced only when its work would delay someone else. */
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import type { Clock } from '../../core/clock.ts';
 
 /** Long enough for a slow request, such as a sign-in, and for the request that usually follows it. */

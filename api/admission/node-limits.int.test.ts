@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { allocateTable, SharedTable } from '../../core/shared-table.ts';
+import { allocateTable, SharedTable } from '../../core/collections/shared-table.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { MIB } from '../../core/units.ts';
 import type { SharedCounts } from '../routines/ports.ts';
@@ -76,7 +76,7 @@ describe('limits that gateway threads share', () => {
 
   it('lose no update on real threads, which read the same monotonic clock', async () => {
     const memory = allocateTable(8, RANDOM);
-    const url = new URL('../../core/shared-table.ts', import.meta.url).href;
+    const url = new URL('../../core/collections/shared-table.ts', import.meta.url).href;
     const source = `
       const { parentPort, workerData } = require('node:worker_threads');
       parentPort.postMessage(performance.now());

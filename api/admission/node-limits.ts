@@ -3,7 +3,7 @@
  * a connection. Times come from the monotonic clock, which is the same on all threads of a process.
  */
 import type { Random } from '../../core/clock.ts';
-import { allocateTable, SharedTable } from '../../core/shared-table.ts';
+import { allocateTable, SharedTable } from '../../core/collections/shared-table.ts';
 
 export interface NodeLimits<Table = SharedTable> {
   /** The end and the count of each caller's one-minute window. */

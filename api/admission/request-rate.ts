@@ -4,7 +4,7 @@
  * each node counts locally, and notifies the other nodes each time a caller uses up a fixed fraction of the limit.
  */
 import { ParleyError } from '../../core/errors.ts';
-import type { SharedTable } from '../../core/shared-table.ts';
+import type { SharedTable } from '../../core/collections/shared-table.ts';
 import type { CountedWindow, SharedCountSync } from './shared-count-sync.ts';
 
 interface RateDecision {

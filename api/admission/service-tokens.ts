@@ -1,6 +1,6 @@
 /** Authenticates and authorizes service tokens for `Admission`. */
 import { hash } from 'node:crypto';
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { authorizeService, type TokenAccess } from '../roles/authorize.ts';
 import type { MethodRule } from '../methods/method-table.ts';

@@ -4,10 +4,10 @@
  * access tokens are verified without a lookup and previously valid opaque tokens are exempt.
  */
 import { hash } from 'node:crypto';
-import { BoundedSet } from '../../core/bounded-map.ts';
+import { BoundedSet } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
-import type { SharedTable } from '../../core/shared-table.ts';
+import type { SharedTable } from '../../core/collections/shared-table.ts';
 import type { NodeLimits } from './node-limits.ts';
 import type { RateLimiter } from './request-rate.ts';
 

@@ -3,10 +3,10 @@
  * thousand times as much as another. Work is charged after it is done. While an account is in debt, its further input
  * waits, so a heavy client slows down instead of failing. Costs are expressed in bytes of request text.
  */
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { retryError, type ParleyError } from '../../core/errors.ts';
-import type { SharedTable } from '../../core/shared-table.ts';
+import type { SharedTable } from '../../core/collections/shared-table.ts';
 import { KIB, MIB } from '../../core/units.ts';
 import type { ConnectionLimits } from '../validation/limits.ts';
 

@@ -7,7 +7,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, parseId } from '../../core/ids.ts';
 import { formatCommand, parseCommand } from '../../core/portable/messages/bot-command.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { PressRequest, RunRequest } from '../../proto/gen/parley/client/v1/bots_pb.ts';
 import { requireUnmuted } from '../conversations/muted-members.ts';

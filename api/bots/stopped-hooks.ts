@@ -4,8 +4,8 @@
  */
 import { utf8 } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
-import { USER_IDS_MAX } from '../../core/field-limits.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { USER_IDS_MAX } from '../../core/rules/field-limits.ts';
 import { encodeUuid, hashTo16Bytes, parseId, splitRawIds } from '../../core/ids.ts';
 import { canCreatorManage } from '../conversations/delegated-access.ts';
 import { listMutedMembers } from '../conversations/muted-members.ts';

@@ -1,6 +1,6 @@
 /** How often each field can occur in a valid request. Derived from the descriptors and the field rules. */
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
-import { BOT_COMMANDS_MAX } from '../../core/field-limits.ts';
+import { BOT_COMMANDS_MAX } from '../../core/rules/field-limits.ts';
 import { SHARDS_MAX } from '../../core/shard-count.ts';
 import { CallSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import * as limits from '../validation/limits.ts';

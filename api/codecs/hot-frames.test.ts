@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { toReceiptsFrame } from '../../gateways/live/receipt-frames.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { RECORD, SlabWriter, forEachRecord, holdPayload } from '../../core/record.ts';
+import { RECORD, SlabWriter, forEachRecord, holdPayload } from '../../core/wire/record.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ServerFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -13,9 +13,9 @@ import {
   writeUuid,
   type IdPrefix,
 } from '../../core/ids.ts';
-import type { ReceiptsPayload } from '../../core/link-payload.ts';
-import { widenHold } from '../../core/record.ts';
-import { revealsDevice, ROW_AT, ROW_FLAG, type RowView } from '../../core/row.ts';
+import type { ReceiptsPayload } from '../../core/wire/link-payload.ts';
+import { widenHold } from '../../core/wire/record.ts';
+import { revealsDevice, ROW_AT, ROW_FLAG, type RowView } from '../../core/commands/row.ts';
 import type { Commit } from '../methods/caller.ts';
 
 /** The fields of a row frame in their text form. */

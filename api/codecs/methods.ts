@@ -2,7 +2,7 @@
 import { getOption, hasOption, type DescMethod, type Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { invariant } from '../../core/invariant.ts';
-import { QUERY, type QueryMethod } from '../../core/query.ts';
+import { QUERY, type QueryMethod } from '../../core/wire/query.ts';
 import { getCodec, type Codec } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { getMethodName } from '../../proto/method-name.ts';

@@ -1,7 +1,7 @@
 /** The effect of the `Idempotency-Key` and `If-Match` headers in each method of the server-side API. */
 import { hash } from 'node:crypto';
 import type { DescMethod, MessageShape } from '@bufbuild/protobuf';
-import { KEY_LENGTH_MAX } from '../../core/field-limits.ts';
+import { KEY_LENGTH_MAX } from '../../core/rules/field-limits.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {

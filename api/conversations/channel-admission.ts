@@ -10,8 +10,8 @@ import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller } from '../methods/caller.ts';
 import { isAppUser, perform, type Routine } from '../routines/routine.ts';
 import { isInGroup, readAsMember } from './delegated-access.ts';
-import type { AddMembersCommand } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import type { AddMembersCommand } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { isManager, managesAsServerAdmin, overrideRole } from '../roles/server-admins.ts';
 
 /** `conversation` is the caller's view of it. Returns true if the caller acts as a server admin. */

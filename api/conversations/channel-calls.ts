@@ -1,7 +1,7 @@
 /** Implements Channels.List, Channels.Preview and Channels.Join. */
 import { utf8 } from '../../core/bytes.ts';
-import { COMMAND_KIND, markServerAdmin } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, markServerAdmin } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';

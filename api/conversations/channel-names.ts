@@ -1,5 +1,5 @@
 /** Keeps a channel's name reserved from the check until the commit. */
-import type { NameClaim } from '../../core/command.ts';
+import type { NameClaim } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Commit } from '../methods/caller.ts';
 import { callChannels, runCommand, type Routine } from '../routines/routine.ts';

@@ -1,6 +1,6 @@
 /** Commits an update to a conversation, with the name reservation and server admin rights that a channel may need. */
-import { markServerAdmin, type UpdateConversationCommand } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { markServerAdmin, type UpdateConversationCommand } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
 import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';

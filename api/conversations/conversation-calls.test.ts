@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { decodeCommand } from '../../core/command-codec.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { ID } from '../../gateways/testing/one-conversation.ts';
 import { createCaller, ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
 import { createGroup } from './conversation-calls.ts';
 import { MEMBERS_UNCHECKED_MAX } from '../validation/limits.ts';
-import { getInitialPolicy } from '../../core/permissions.ts';
+import { getInitialPolicy } from '../../core/rules/permissions.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { PolicyCache } from '../methods/policy-cache.ts';
 

@@ -2,17 +2,17 @@
  * Calls that modify a conversation. Each call is turned into a single command in the conversation's log, and the
  * conversation is then read back to build the response.
  */
-import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
+import { CHANNEL_DEFAULTS } from '../../core/rules/channel-rules.ts';
 import {
   COMMAND_KIND,
   markServerAdmin,
   NOTIFY_OVERRIDE,
   type GroupSettings,
   type NameClaim,
-} from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { compareBytes, isZero, sameBytes } from '../../core/bytes.ts';
 import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -1,5 +1,5 @@
 /** Validates the channel flags, topic, message timer and retention in a request to create or update a conversation. */
-import type { ConversationProperties } from '../../core/command.ts';
+import type { ConversationProperties } from '../../core/commands/command.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { featureDisabled } from '../methods/features.ts';
 import { badField } from '../validation/field-errors.ts';

@@ -1,14 +1,14 @@
 /** Opens the group DM of a set of users. broker/conversation/group-dm.ts enforces its rules. */
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, type OpenGroupDmCommand } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, type OpenGroupDmCommand } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import {
   deriveGroupDm,
   GROUP_DM_MEMBERS_MAX,
   GROUP_DM_MEMBERS_MIN,
   isGroupDmSize,
-} from '../../core/group-dm.ts';
+} from '../../core/rules/group-dm.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import type { Plain } from '../../proto/codec.ts';

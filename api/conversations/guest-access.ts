@@ -1,5 +1,5 @@
 /** Reports whether invitations admit guests, so that clients can label them. The conversation's log enforces the rules. */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation, Invite } from '../../proto/gen/parley/v1/types_pb.ts';

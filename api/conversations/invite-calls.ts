@@ -1,7 +1,7 @@
 /** Handles group invitations, including accepting one with an account or as a guest. */
 import { isZero } from '../../core/bytes.ts';
-import { COMMAND_KIND, markServerAdmin, NO_ID } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, markServerAdmin, NO_ID } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeInviteCode, encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -32,7 +32,7 @@ import {
 } from '../routines/routine.ts';
 import { normalizeName } from '../validation/text-rules.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 import { findOwnView, hasServerAdminRights, overrideRole } from '../roles/server-admins.ts';
 
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */

@@ -1,9 +1,9 @@
 /** Finds a group by the key that the backend of the caller's application gave it. */
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { KEY_LENGTH_MAX } from '../../core/field-limits.ts';
+import { KEY_LENGTH_MAX } from '../../core/rules/field-limits.ts';
 import { encodeId } from '../../core/ids.ts';
-import { deriveKeyedGroup } from '../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../core/rules/system-user.ts';
 import type { Caller } from '../methods/caller.ts';
 import { badField } from '../validation/field-errors.ts';
 import { rawQuery, type Routine } from '../routines/routine.ts';

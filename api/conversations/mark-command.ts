@@ -1,6 +1,6 @@
 /** Builds the store command that advances a user's delivery and read markers. */
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 
 export function encodeMarkerCommand(
   caller: Uint8Array,

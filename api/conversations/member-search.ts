@@ -3,11 +3,11 @@
  * whose profiles the caller can read. Hidden profiles are dropped before a page is cut or a mention is chosen.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
-import { USER_IDS_MAX } from '../../core/field-limits.ts';
-import { type IndexedName, SORT_KEY_UNITS } from '../../core/indexed-name.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { USER_IDS_MAX } from '../../core/rules/field-limits.ts';
+import { type IndexedName, SORT_KEY_UNITS } from '../../core/rules/indexed-name.ts';
 import { splitQueryLoosely } from '../../core/portable/search/name-search.ts';
-import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
+import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 import {
   foldMention,
   isNameBoundary,

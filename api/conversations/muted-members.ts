@@ -1,5 +1,5 @@
 /** Applies a backend's mutes to calls, buttons, hidden commands and incoming webhooks. The log applies them to a member's own writes. */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Caller } from '../methods/caller.ts';

@@ -1,6 +1,6 @@
 /** Enables end-to-end encryption in an existing conversation, after running the checks that the log cannot perform. */
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -3,8 +3,8 @@
  * content is allowed in the target conversation.
  */
 import { EMPTY } from '../../core/bytes.ts';
-import { SEND_FLAG } from '../../core/command.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { toBroadcastFlag, type ContentFacts } from '../validation/content-facts.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';
 import type { Content } from '../methods/contract.ts';

@@ -5,9 +5,9 @@
  */
 import { EMPTY } from '../../core/bytes.ts';
 import { type Reason, ParleyError } from '../../core/errors.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import { getFileKeys, getMediaIds } from '../../core/message-media.ts';
+import { getFileKeys, getMediaIds } from '../../core/rules/message-media.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { parseAddress } from '../methods/address.ts';

@@ -5,7 +5,7 @@
 import { hex, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ID_BYTES, splitRawIds } from '../../core/ids.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Content } from '../methods/contract.ts';
 import { perform, type Routine } from '../routines/routine.ts';

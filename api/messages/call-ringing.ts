@@ -1,7 +1,7 @@
 /** Decides where a call rings, and keeps a call that rang nobody from notifying anyone as a missed call. */
 import { CALL_SCHEMA } from '../../core/portable/messages/call-record.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/rules/group-dm.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Content } from '../methods/contract.ts';
 import { query, type Routine } from '../routines/routine.ts';

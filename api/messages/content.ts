@@ -3,11 +3,11 @@
  * and attaches the metadata that the store needs to apply the send.
  */
 import { EMPTY, utf8 } from '../../core/bytes.ts';
-import { SEND_FLAG } from '../../core/command.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, ID_BYTES, parseId } from '../../core/ids.ts';
-import { getMessageMediaIds } from '../../core/message-media.ts';
-import { BODY_KIND, type BodyKind } from '../../core/row.ts';
+import { getMessageMediaIds } from '../../core/rules/message-media.ts';
+import { BODY_KIND, type BodyKind } from '../../core/commands/row.ts';
 import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { checkButtons } from './buttons.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';

@@ -2,7 +2,7 @@
  * Decides whom a `mention_group` entity mentions (docs/decisions/0093-user-groups.md). An entity that is not resolved
  * here is removed, so a client can never choose its users, and its text stays in the message.
  */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Address } from '../methods/address.ts';

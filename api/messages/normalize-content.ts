@@ -1,5 +1,5 @@
 /** Converts Windows and classic Mac line endings to line feeds, and adjusts entity offsets to match. */
-import { normalizeFileName } from '../../core/file-name.ts';
+import { normalizeFileName } from '../../core/rules/file-name.ts';
 import { remapRanges, normalizeLineEnds } from '../../core/portable/text/text-cleanup.ts';
 import type { Content } from '../methods/contract.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, describe, it } from 'mocha';
-import { SEND_OFFSET } from '../../core/command.ts';
+import { SEND_OFFSET } from '../../core/commands/command.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { PublishRequestSchema } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';

@@ -1,7 +1,7 @@
 /** Validates polls, and looks up the poll that an edit or a vote targets (docs/decisions/0096-poll-shapes.md). */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { toParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
-import { toPollShape } from '../../core/poll-shape.ts';
+import { toPollShape } from '../../core/commands/poll-shape.ts';
 import { isBlank } from '../../core/portable/text/text-cleanup.ts';
 import { parseVote, isNumberedInOrder } from '../../core/portable/messages/poll-votes.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, describe, it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { parseId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { PublishRequestSchema } from '../../proto/gen/parley/broker/v1/broker_pb.ts';

@@ -24,7 +24,7 @@ import { badField } from '../validation/field-errors.ts';
 import { MENTIONS_MAX } from '../validation/limits.ts';
 import { findVeto } from './send-veto.ts';
 import { getVisibleContent } from './visible-fields.ts';
-import { markServerAdmin } from '../../core/command.ts';
+import { markServerAdmin } from '../../core/commands/command.ts';
 import { overridePinRole } from '../roles/server-admins.ts';
 import type { SendSource } from './send-paths.ts';
 

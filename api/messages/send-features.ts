@@ -1,6 +1,6 @@
 /** Rejects a send that uses a feature that the sender's application has turned off. */
-import type { ChatFeature } from '../../core/permissions.ts';
-import { getOptionCount } from '../../core/poll-shape.ts';
+import type { ChatFeature } from '../../core/rules/permissions.ts';
+import { getOptionCount } from '../../core/commands/poll-shape.ts';
 import { parseVote } from '../../core/portable/messages/poll-votes.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Content } from '../methods/contract.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { encodeId, groupConversationRaw, newId, newRawId } from '../../core/ids.ts';
-import { getInitialPolicy } from '../../core/permissions.ts';
+import { getInitialPolicy } from '../../core/rules/permissions.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { encodeContent } from '../codecs/request-codecs.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { toDataView } from '../../core/bytes.ts';
-import { SEND_FLAG, SendView } from '../../core/command.ts';
+import { SEND_FLAG, SendView } from '../../core/commands/command.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { getOriginTime } from '../../core/origin-time.ts';
+import { getOriginTime } from '../../core/commands/origin-time.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

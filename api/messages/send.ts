@@ -4,12 +4,12 @@
  * directly, so that a retry of a send that was already committed still receives its original result.
  */
 import { isZero, utf8 } from '../../core/bytes.ts';
-import { encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
+import { encodeSend, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { decodeUuid, encodeId } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { toPollShape } from '../../core/poll-shape.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { toPollShape } from '../../core/commands/poll-shape.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {

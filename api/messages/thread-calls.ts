@@ -1,10 +1,10 @@
 /** Implements ThreadsService. Replies are ordinary sends (send.ts). */
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, ID_BYTES, SEQUENCE_MAX } from '../../core/ids.ts';
-import { compareThreads, type ThreadPosition } from '../../core/thread-order.ts';
+import { compareThreads, type ThreadPosition } from '../../core/paging/thread-order.ts';
 import type { Fields, Plain, Shallow } from '../../proto/codec.ts';
 import type { ThreadsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type {

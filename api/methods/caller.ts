@@ -1,5 +1,5 @@
 /** Describes the caller of a request and the outcome of a write. */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { fieldError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 

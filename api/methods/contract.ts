@@ -1,5 +1,5 @@
 /** The types shared by the API methods and the live protocol. */
-import type { PolicyLookup } from '../../core/permissions.ts';
+import type { PolicyLookup } from '../../core/rules/permissions.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   ClientFrame as ClientFrameMessage,

@@ -7,7 +7,7 @@ import { FEATURES, checkTypingEnabled, assertFeatureEnabled, findContentVeto } f
 import type { Caller } from './caller.ts';
 import { UpdateMeRequestSchema } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { authorizeCall } from '../roles/authorize.ts';
-import { getInitialPolicy } from '../../core/permissions.ts';
+import { getInitialPolicy } from '../../core/rules/permissions.ts';
 
 const contents = getCodec(ContentSchema);
 const withoutFeatures = (...off: string[]): Parameters<typeof authorizeCall>[2] => ({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { getMethod } from '../codecs/methods.ts';
 import type { Caller } from './caller.ts';
@@ -10,8 +10,8 @@ import { dispatch } from '../dispatch/dispatcher.ts';
 import { FEATURES } from './features.ts';
 import type { MethodName } from './method-names.ts';
 import { METHOD_RULES, METHODS, parseMethod } from './method-table.ts';
-import { getInitialPolicy, type PolicyLookup } from '../../core/permissions.ts';
-import { BUILT_IN, newApplicationUser } from '../../core/application.ts';
+import { getInitialPolicy, type PolicyLookup } from '../../core/rules/permissions.ts';
+import { BUILT_IN, newApplicationUser } from '../../core/rules/application.ts';
 
 const USER: Caller = {
   ...{ userId: '', user: NO_ID, deviceId: '', device: NO_ID, sessionId: '', session: NO_ID },

@@ -4,7 +4,7 @@ import type { ServerMethods } from '../../proto/methods.ts';
 import { FRAME_BYTES_MAX } from '../validation/limits.ts';
 import type { Feature } from './features.ts';
 import type { AnyMethodName, MethodName, ServerMethodName } from './method-names.ts';
-import type { Permission } from '../../core/permissions.ts';
+import type { Permission } from '../../core/rules/permissions.ts';
 
 export interface MethodRule {
   readonly name: AnyMethodName;

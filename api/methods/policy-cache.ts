@@ -1,5 +1,5 @@
 /** A gateway's hints for policy checks. A stale entry never grants access, because the store still decides. */
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 
 const ENTRIES_MAX = 50_000;
 

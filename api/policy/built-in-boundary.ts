@@ -3,9 +3,9 @@
  * each other and with admitted staff. Afterward, workspace accounts cannot mix their groups with its groups. The log
  * separates named applications, but it cannot distinguish the built-in application's users from workspace accounts.
  */
-import { BUILT_IN } from '../../core/application.ts';
-import { NO_ID } from '../../core/command.ts';
-import { isApplicationOwned } from '../../core/conversation-owner.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
+import { NO_ID } from '../../core/commands/command.ts';
+import { isApplicationOwned } from '../../core/rules/conversation-owner.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import { parseAddress, parseUsers, unknownUserError } from '../methods/address.ts';

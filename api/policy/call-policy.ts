@@ -1,6 +1,6 @@
 /** Applies the `applications` column of the method table, and the policy rules that depend on a request's fields. */
 import { encodeId } from '../../core/ids.ts';
-import type { Permission } from '../../core/permissions.ts';
+import type { Permission } from '../../core/rules/permissions.ts';
 import { parseAddress, parseUsers, unknownUserError } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';

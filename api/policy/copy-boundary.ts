@@ -1,7 +1,7 @@
 /** Staff can be members in several applications, but cannot carry a message or another user's file between them. */
-import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, getApplication, type ApplicationId } from '../../core/rules/application.ts';
 import { sameBytes } from '../../core/bytes.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../methods/caller.ts';
 import { query, type Routine } from '../routines/routine.ts';

@@ -1,5 +1,5 @@
 /** Decides who can create a DM. Only a command that names the peer can create one, so using the DM's ID is always safe. */
-import { BUILT_IN } from '../../core/application.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';

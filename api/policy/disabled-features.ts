@@ -1,6 +1,6 @@
 /** Enforces the features that an application has turned off. A request that no rule covers needs no lookup. */
 import { ParleyError } from '../../core/errors.ts';
-import { ANY, matchesSelector, type ChatFeature } from '../../core/permissions.ts';
+import { ANY, matchesSelector, type ChatFeature } from '../../core/rules/permissions.ts';
 import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import { getFeatureRules, type PolicyContext } from '../roles/confinement.ts';

@@ -1,8 +1,8 @@
 /** Checks a confined user's grants. Roles and types are not cached, so a change applies to the next request. */
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { ANY, DEFAULT_ROLE, isGranted, type Permission } from '../../core/permissions.ts';
+import { ANY, DEFAULT_ROLE, isGranted, type Permission } from '../../core/rules/permissions.ts';
 import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Reply } from '../routines/handler.ts';

@@ -1,10 +1,10 @@
 /** Decides whose profiles and keys a caller can read, if the caller is confined or the user is in another application. */
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { USER_IDS_MAX } from '../../core/field-limits.ts';
+import { USER_IDS_MAX } from '../../core/rules/field-limits.ts';
 import { decodeId, directConversationRaw, encodeId, SEQUENCE_MAX } from '../../core/ids.ts';
-import type { Permission } from '../../core/permissions.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import type { Permission } from '../../core/rules/permissions.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { repeatAfterSplit } from '../routines/repeat-after-split.ts';

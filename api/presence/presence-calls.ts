@@ -1,5 +1,5 @@
 /** Handlers for Presence.Get and Presence.Set. */
-import { STATUSES } from '../../core/field-limits.ts';
+import { STATUSES } from '../../core/rules/field-limits.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   GetPresenceRequest,

@@ -8,7 +8,7 @@ import { requireFeature } from '../methods/features.ts';
 import type { AnyMethodName } from '../methods/method-names.ts';
 import { METHOD_RULES, type MethodRule } from '../methods/method-table.ts';
 import { isConfined, requireApplication, workspaceOnlyError } from './confinement.ts';
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 
 export interface TokenAccess {
   readonly scopes: readonly string[];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import { newRawId, parseId } from '../../core/ids.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { HttpFixture, type Reply } from '../../gateways/testing/http-fixture.ts';
 import type { TestUser } from '../../gateways/testing/fake-identity.ts';
 

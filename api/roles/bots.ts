@@ -1,6 +1,6 @@
 /** Permissions for bot tokens: a subset of what users can do, plus a few bot-only actions. */
 import { ParleyError } from '../../core/errors.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Content } from '../methods/contract.ts';
 

@@ -1,10 +1,15 @@
 /** Determines from a caller's token, without a lookup, whether an application's policy applies. */
-import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, getApplication, type ApplicationId } from '../../core/rules/application.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import type { Feature } from '../methods/features.ts';
-import { DEFAULT_ROLE, isGranted, type FeatureRule, type Grant } from '../../core/permissions.ts';
+import {
+  DEFAULT_ROLE,
+  isGranted,
+  type FeatureRule,
+  type Grant,
+} from '../../core/rules/permissions.ts';
 
 export type PolicyContext = Pick<GatewayContext, 'getPolicy'>;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 import { ID } from '../../gateways/testing/one-conversation.ts';

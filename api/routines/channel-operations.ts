@@ -1,5 +1,5 @@
 /** The operations on channels that need the accounts database. services/team/channels implements them. */
-import type { ConversationProperties, NameClaim } from '../../core/command.ts';
+import type { ConversationProperties, NameClaim } from '../../core/commands/command.ts';
 import type { ParleyError } from '../../core/errors.ts';
 
 export interface WantedName {

@@ -1,5 +1,5 @@
 /** The operations of services/media that routines can call. */
-import type { FileKey } from '../../core/message-media.ts';
+import type { FileKey } from '../../core/rules/message-media.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/media_pb.ts';
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -2,9 +2,9 @@
  * The service interfaces that gateways depend on, implemented by server/. Gateways do not import any services, so the
  * same gateway code can run in a single process or across many.
  */
-import type { AccountState } from '../../core/account-state.ts';
+import type { AccountState } from '../../core/rules/account-state.ts';
 import type { UserId } from '../../core/ids.ts';
-import type { IndexedName } from '../../core/indexed-name.ts';
+import type { IndexedName } from '../../core/rules/indexed-name.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
@@ -13,7 +13,7 @@ import type { Candidates, IndexQuery } from './search-parts.ts';
 import type { ReportSubject, SystemButtonPress, ModeratedMessage, Verdict } from './routine.ts';
 import type { MediaOperations } from './media-operations.ts';
 import type { SafetyHeaders } from '../codecs/server-headers.ts';
-import type { TimePosition } from '../../core/time-pages.ts';
+import type { TimePosition } from '../../core/paging/time-pages.ts';
 import type { ChannelOperations } from './channel-operations.ts';
 import type { SpamLedger } from '../validation/spam-limits.ts';
 

@@ -3,10 +3,10 @@
  * their results. It does not need promises: `RoutineRunner` executes the requests, and a test can supply the results
  * manually. A failed request is thrown into the routine as a ParleyError.
  */
-import type { AccountState } from '../../core/account-state.ts';
+import type { AccountState } from '../../core/rules/account-state.ts';
 import type { UserId } from '../../core/ids.ts';
-import type { IndexedName } from '../../core/indexed-name.ts';
-import type { QueryMethod } from '../../core/query.ts';
+import type { IndexedName } from '../../core/rules/indexed-name.ts';
+import type { QueryMethod } from '../../core/wire/query.ts';
 import type { Fields, Plain, Shallow } from '../../proto/codec.ts';
 import type { Candidates, IndexQuery } from './search-parts.ts';
 import type { Caller, Commit } from '../methods/caller.ts';

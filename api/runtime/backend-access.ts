@@ -1,5 +1,5 @@
 /** The port through which broker.v1 translates an application's IDs and confines a token to its application. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Address } from '../methods/address.ts';
 
 /** Parley's IDs, and the application's references that can replace them. Unused fields are empty. */

@@ -3,7 +3,7 @@
  * Entries start in order, while fewer than a window of recent entries are still busy. The window shrinks when sends become
  * slow. An entry that has waited too long is rejected with a retry delay.
  */
-import { BoundedQueue } from '../../core/bounded-queue.ts';
+import { BoundedQueue } from '../../core/collections/bounded-queue.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { retryError, type ParleyError } from '../../core/errors.ts';
 import { RetrySchedule } from './retry-schedule.ts';

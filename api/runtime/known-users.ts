@@ -6,7 +6,7 @@
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
-import { IdMap } from '../../core/id-map.ts';
+import { IdMap } from '../../core/collections/id-map.ts';
 import type { IdentityPort } from '../routines/ports.ts';
 
 type LookupCallback = (outcome: readonly Uint8Array[] | ParleyError) => void;

@@ -1,5 +1,5 @@
 /** Keeps a channel's name reserved while a service's command commits. Gateways use `commitWithName`. */
-import type { NameClaim } from '../../core/command.ts';
+import type { NameClaim } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { NameReservations } from '../conversations/channel-names.ts';
 import { isFinalRejection, type WantedName } from '../routines/channel-operations.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { decodeCommand, encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { decodeCommand, encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';

@@ -6,10 +6,10 @@
  * assumed setting that turns out to be wrong, a second marker corrects it.
  */
 import { hex } from '../../core/bytes.ts';
-import { takeFirst } from '../../core/chunks.ts';
+import { takeFirst } from '../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { commandCaller, commandKey, hideReads } from '../../core/command.ts';
-import { IdMap } from '../../core/id-map.ts';
+import { commandCaller, commandKey, hideReads } from '../../core/commands/command.ts';
+import { IdMap } from '../../core/collections/id-map.ts';
 import { encodeMarkerCommand } from '../conversations/mark-command.ts';
 import type { IdentityPort } from '../routines/ports.ts';
 

@@ -4,13 +4,13 @@
  * the routine.
  */
 import type { Message } from '@bufbuild/protobuf';
-import { BoundedQueue } from '../../core/bounded-queue.ts';
+import { BoundedQueue } from '../../core/collections/bounded-queue.ts';
 import { sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, commandKind } from '../../core/command.ts';
+import { COMMAND_KIND, commandKind } from '../../core/commands/command.ts';
 import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
-import { TransientMap } from '../../core/transient-map.ts';
+import { TransientMap } from '../../core/collections/transient-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Codec } from '../../proto/codec.ts';
 import { scatterGather, type ScatterRequest } from '../store-client/scatter-gather.ts';
 import type { KnownUsers } from './known-users.ts';

@@ -2,7 +2,7 @@
  * Admits resumes and checks in order of arrival. In a reconnect storm, early clients finish early instead of all finishing
  * late, and a send or call waits behind only one batch. The syncs of a batch also share slabs and quorum rounds.
  */
-import { BoundedQueue } from '../../core/bounded-queue.ts';
+import { BoundedQueue } from '../../core/collections/bounded-queue.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { retryError, type ParleyError } from '../../core/errors.ts';
 

@@ -1,6 +1,6 @@
 /** Counts the conversations that a user creates and the people whom they reach. */
 import { hex, sameBytes } from '../../core/bytes.ts';
-import { IdMap } from '../../core/id-map.ts';
+import { IdMap } from '../../core/collections/id-map.ts';
 import { directConversationRaw, encodeId, ID_BYTES, SEQUENCE_MAX } from '../../core/ids.ts';
 import { isBot } from '../roles/bots.ts';
 import type { Caller } from '../methods/caller.ts';

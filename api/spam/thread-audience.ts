@@ -1,6 +1,6 @@
 /** Finds the members whom a thread reply notifies without a mention, by the rules of broker/conversation/threads.ts. */
 import { ParleyError } from '../../core/errors.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import type { Caller } from '../methods/caller.ts';
 import { readMessageAt } from '../routines/read-message.ts';
 import { query, type Routine } from '../routines/routine.ts';

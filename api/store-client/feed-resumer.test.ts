@@ -2,10 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { TestGateway } from '../../broker/runtime/testing/test-gateway.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
-import { QUERY } from '../../core/query.ts';
-import { LEADS_FEATURE, LEADS_FLAG, RESUME_FLAG, RESUMED_FLAG } from '../../core/record-flags.ts';
-import { positionAt, RECORD, type RecordHeader } from '../../core/record.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
+import { QUERY } from '../../core/wire/query.ts';
+import {
+  LEADS_FEATURE,
+  LEADS_FLAG,
+  RESUME_FLAG,
+  RESUMED_FLAG,
+} from '../../core/wire/record-flags.ts';
+import { positionAt, RECORD, type RecordHeader } from '../../core/wire/record.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { FeedResumer } from './feed-resumer.ts';

@@ -5,8 +5,8 @@
  */
 import { EMPTY } from '../../core/bytes.ts';
 import { getSlot } from '../../core/ids.ts';
-import { advancesSyncPosition } from '../../core/query.ts';
-import { LEADS_FEATURE, RESUME_FLAG, RESUMED_FLAG } from '../../core/record-flags.ts';
+import { advancesSyncPosition } from '../../core/wire/query.ts';
+import { LEADS_FEATURE, RESUME_FLAG, RESUMED_FLAG } from '../../core/wire/record-flags.ts';
 import {
   flagsAt,
   idAt,
@@ -17,7 +17,7 @@ import {
   rowIndexAt,
   shardAt,
   type Slab,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import type { StoreLink } from './store-link.ts';
 
 interface FeedResumerOptions {

@@ -5,7 +5,7 @@
  */
 
 import { u32At } from '../../core/bytes.ts';
-import { hashId } from '../../core/id-map.ts';
+import { hashId } from '../../core/collections/id-map.ts';
 import { resizeIndexes } from '../../core/shard-count.ts';
 
 const WAYS = 4;

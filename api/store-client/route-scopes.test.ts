@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY } from '../../core/bytes.ts';
-import { LEADS_FEATURE } from '../../core/record-flags.ts';
+import { LEADS_FEATURE } from '../../core/wire/record-flags.ts';
 import { RouteScopes } from './route-scopes.ts';
 import type { Route } from './store-link.ts';
 

@@ -10,7 +10,7 @@
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import { getSlot } from '../../core/ids.ts';
-import { LEADS_FEATURE, ROUTES_FLAG } from '../../core/record-flags.ts';
+import { LEADS_FEATURE, ROUTES_FLAG } from '../../core/wire/record-flags.ts';
 import { splitIds } from '../sync/changes.ts';
 import type { DirectoryObserver } from '../methods/contract.ts';
 import type { Route, StoreLink } from './store-link.ts';

@@ -1,5 +1,5 @@
 /** Tracks which store leads each shard, based on the stores' reports. Reports from earlier terms are ignored. */
-import { RECORD, shardAt, type RecordKind, type Slab } from '../../core/record.ts';
+import { RECORD, shardAt, type RecordKind, type Slab } from '../../core/wire/record.ts';
 
 /** Record kinds that only a shard's leader may send. */
 const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([

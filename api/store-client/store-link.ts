@@ -3,9 +3,9 @@
  * the store for each request.
  */
 import { EMPTY, toDataView } from '../../core/bytes.ts';
-import { ReconnectingLink } from '../../core/reconnecting-link.ts';
-import { ROUTE_BYTES, ROUTES_FEATURE, ROUTES_FLAG } from '../../core/record-flags.ts';
-import { RECORD } from '../../core/record.ts';
+import { ReconnectingLink } from '../../core/wire/reconnecting-link.ts';
+import { ROUTE_BYTES, ROUTES_FEATURE, ROUTES_FLAG } from '../../core/wire/record-flags.ts';
+import { RECORD } from '../../core/wire/record.ts';
 
 /** A user served by this gateway, with the gateway's handle for that user. */
 export interface Route {

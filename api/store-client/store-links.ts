@@ -1,9 +1,9 @@
 /** A gateway's Links to all stores. In a cluster, Links open and close as brokers join and leave the cluster map. */
 import type { Clock, Timers } from '../../core/clock.ts';
-import type { Link } from '../../core/link.ts';
-import { splitNodeIds } from '../../core/node-ids.ts';
-import type { Logger } from '../../core/observe.ts';
-import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { splitNodeIds } from '../../core/wire/node-ids.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/wire/record.ts';
 import { MapFetcher } from './map-fetcher.ts';
 import { StoreLink } from './store-link.ts';
 

@@ -1,6 +1,6 @@
 /** The requests that a gateway sends to the stores (stores.ts). */
 import type { ParleyError } from '../../core/errors.ts';
-import type { RecordHeader, RecordKind } from '../../core/record.ts';
+import type { RecordHeader, RecordKind } from '../../core/wire/record.ts';
 import type { Commit } from '../methods/caller.ts';
 
 export interface QueryResponse {

@@ -1,9 +1,9 @@
 /** A store's responses to commands, and the errors that may be returned instead. */
 import { u53At } from '../../core/bytes.ts';
-import { COMMAND_OFFSET } from '../../core/command.ts';
+import { COMMAND_OFFSET } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
-import { COMMIT_FLAG } from '../../core/record-flags.ts';
+import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/wire/record.ts';
+import { COMMIT_FLAG } from '../../core/wire/record-flags.ts';
 import type { Commit } from '../methods/caller.ts';
 
 export function readCommit(at: number, slab: Slab): Commit {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { newRawId, getSlot } from '../../core/ids.ts';
-import { encodeError } from '../../core/link-payload.ts';
-import type { Link, LinkEvents } from '../../core/link.ts';
-import { LEADS_FLAG } from '../../core/record-flags.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { encodeError } from '../../core/wire/link-payload.ts';
+import type { Link, LinkEvents } from '../../core/wire/link.ts';
+import { LEADS_FLAG } from '../../core/wire/record-flags.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import {
   forEachRecord,
   widenHold,
@@ -19,7 +19,7 @@ import {
   requestAt,
   SlabWriter,
   type Slab,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Commit } from '../methods/caller.ts';
 import type { QueryResponse } from './store-request.ts';

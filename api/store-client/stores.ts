@@ -10,16 +10,16 @@
  *   itself as the shard's leader.
  */
 import { sameBytes } from '../../core/bytes.ts';
-import { isGroupChange, appendChangeKey } from '../../core/change-key.ts';
-import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../../core/command.ts';
+import { isGroupChange, appendChangeKey } from '../../core/commands/change-key.ts';
+import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../../core/commands/command.ts';
 import type { Timer } from '../../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../../core/errors.ts';
-import { IDLE_PERIOD_MS, IdleTimer } from '../../core/idle-timer.ts';
+import { IDLE_PERIOD_MS, IdleTimer } from '../../core/concurrency/idle-timer.ts';
 import { newRawId, getSlot } from '../../core/ids.ts';
-import { decodeError } from '../../core/link-payload.ts';
-import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
-import { TransientMap } from '../../core/transient-map.ts';
-import { QUERY_HEADER_BYTES } from '../../core/query.ts';
+import { decodeError } from '../../core/wire/link-payload.ts';
+import { counter, gauge, type Metered, type MetricSample } from '../../core/monitoring/observe.ts';
+import { TransientMap } from '../../core/collections/transient-map.ts';
+import { QUERY_HEADER_BYTES } from '../../core/wire/query.ts';
 import {
   extraAt,
   forEachRecord,
@@ -34,8 +34,8 @@ import {
   shardAt,
   type RecordKind,
   type Slab,
-} from '../../core/record.ts';
-import { LEADS_FLAG } from '../../core/record-flags.ts';
+} from '../../core/wire/record.ts';
+import { LEADS_FLAG } from '../../core/wire/record-flags.ts';
 import type { Commit } from '../methods/caller.ts';
 import type { FeedResumer } from './feed-resumer.ts';
 import { MarkerBatcher } from './marker-batcher.ts';

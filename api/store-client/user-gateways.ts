@@ -3,13 +3,13 @@
  * (broker/runtime/links/user-relay.ts). Calls every node instead if that leader is unknown, slow or rejects the request.
  */
 import type { Clock, Timers } from '../../core/clock.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, getSlot } from '../../core/ids.ts';
-import { decodeConnections, type LiveConnection } from '../../core/live-connection.ts';
-import { counter, type Metered, type MetricSample } from '../../core/observe.ts';
-import { RELAY_QUERY } from '../../core/query.ts';
-import { encodeHint, type UserHint } from '../../core/user-hint.ts';
+import { decodeConnections, type LiveConnection } from '../../core/wire/live-connection.ts';
+import { counter, type Metered, type MetricSample } from '../../core/monitoring/observe.ts';
+import { RELAY_QUERY } from '../../core/wire/query.ts';
+import { encodeHint, type UserHint } from '../../core/wire/user-hint.ts';
 import { joinIds } from '../sync/changes.ts';
 import type { Stores } from './stores.ts';
 

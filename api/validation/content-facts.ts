@@ -1,5 +1,5 @@
-import { SEND_FLAG } from '../../core/command.ts';
-import type { BodyKind } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import type { BodyKind } from '../../core/commands/row.ts';
 import { badField } from './field-errors.ts';
 
 /** The metadata that the store needs about a send's content. */

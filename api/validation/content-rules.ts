@@ -1,5 +1,5 @@
 /** The field rules of message content. content.ts applies them, and checks the rules that involve several fields. */
-import { FILE_NAME_CODE_POINTS_MAX } from '../../core/file-name.ts';
+import { FILE_NAME_CODE_POINTS_MAX } from '../../core/rules/file-name.ts';
 import { CARD_TYPES } from '../../core/markup/card-types.ts';
 import {
   POLL_QUESTION_MAX,

@@ -1,6 +1,6 @@
 /** The field rules of requests, by the name of the message in the OpenAPI document. */
-import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
-import * as bounds from '../../core/field-limits.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/rules/group-dm.ts';
+import * as bounds from '../../core/rules/field-limits.ts';
 import { getIdPattern } from '../../core/ids.ts';
 import { SEARCH_KINDS } from '../../core/portable/search/search-normalization.ts';
 import { CONTENT_RULES, COUNT, PAGE_URL, REQUIRED } from './content-rules.ts';
@@ -10,7 +10,7 @@ import { NOTIFICATION_RULES } from './notification-rules.ts';
 import { USER_DATA_RULES } from './user-data-rules.ts';
 import { SCHEDULE_RULES } from './schedule-rules.ts';
 import { CALL_RULES } from './call-rules.ts';
-import { MEMBER_PROPERTIES } from '../../core/property-locks.ts';
+import { MEMBER_PROPERTIES } from '../../core/rules/property-locks.ts';
 
 type RuleTable = Readonly<Record<string, MessageRules>>;
 type CheckedRequest =

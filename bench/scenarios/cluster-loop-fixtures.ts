@@ -4,9 +4,9 @@ import { getQuery } from '../../api/codecs/methods.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';
 import { PresenceTracker } from '../../broker/service/presence-tracker.ts';
 import { EMPTY } from '../../core/bytes.ts';
-import type { Link } from '../../core/link.ts';
-import { ROUTE_BYTES, ROUTES_FEATURE, ROUTES_FLAG } from '../../core/record-flags.ts';
-import { RECORD, SlabWriter } from '../../core/record.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { ROUTE_BYTES, ROUTES_FEATURE, ROUTES_FLAG } from '../../core/wire/record-flags.ts';
+import { RECORD, SlabWriter } from '../../core/wire/record.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { PROGRESS_LINKS_MAX } from '../../broker/runtime/links/gateways.ts';
-import { RECORD } from '../../core/record.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
-import { ROUTES_FEATURE, ROUTES_FLAG } from '../../core/record-flags.ts';
+import { ROUTES_FEATURE, ROUTES_FLAG } from '../../core/wire/record-flags.ts';
 import {
   announceIdleGateway,
   PresenceGateway,

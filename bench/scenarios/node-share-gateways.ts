@@ -5,9 +5,9 @@ import { StoreLink } from '../../api/store-client/store-link.ts';
 import { encodeDirectSend } from '../../cli/capacity/link-trial.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Link } from '../../core/link.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
-import { ROUTES_FLAG } from '../../core/record-flags.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
+import { ROUTES_FLAG } from '../../core/wire/record-flags.ts';
 import {
   RECORD,
   forEachRecord,
@@ -15,7 +15,7 @@ import {
   positionAt,
   requestAt,
   type Slab,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { mapParallel } from '../../tests/harness/users/accounts.ts';
 

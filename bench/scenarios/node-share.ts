@@ -10,7 +10,7 @@ import { createNodeCertificates } from '../../cluster/links/node-certificates.ts
 import { StoreDialer, type DialSettings } from '../../cluster/links/store-dialer.ts';
 import { NatsCluster } from '../../cluster/links/testing/nats-cluster.ts';
 import { LOOPBACK } from '../../cluster/local/node-ports.ts';
-import type { Link } from '../../core/link.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { fetchMetric } from '../../tests/harness/metrics-page.ts';

@@ -4,8 +4,8 @@
  * have no effect.
  */
 import { hex } from '../../core/bytes.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { invariant } from '../../core/invariant.ts';
 import type {
   AccountApplyResult,

@@ -30,7 +30,7 @@
 import { EMPTY, readU53, toDataView, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { DirectoryPage, DirectoryView } from './contract.ts';
-import { LOGGED_REVOCATIONS_MAX } from '../../core/field-limits.ts';
+import { LOGGED_REVOCATIONS_MAX } from '../../core/rules/field-limits.ts';
 
 const DIRECTORY_VERSION = 1;
 const PAGE_ENTRIES = 256;

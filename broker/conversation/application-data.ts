@@ -9,8 +9,8 @@ import {
   type HeaderCursor,
 } from './header.ts';
 import type { LiveConversation } from './live-conversation.ts';
-import { BUILT_IN, getApplication } from '../../core/application.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 
 const NONE: ApplicationData = { key: '', custom: '' };
 

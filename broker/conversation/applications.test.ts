@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BUILT_IN, newApplicationUser } from '../../core/application.ts';
+import { BUILT_IN, newApplicationUser } from '../../core/rules/application.ts';
 import { hex } from '../../core/bytes.ts';
 import {
   COMMAND_KIND,
   NO_ID,
   type SetLifecycleCommand,
   type UpsertExtension,
-} from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { LOCK_BIT, MEMBER_PROPERTIES, type MemberProperty } from '../../core/property-locks.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
-import { deriveKeyedGroup, getSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import {
+  LOCK_BIT,
+  MEMBER_PROPERTIES,
+  type MemberProperty,
+} from '../../core/rules/property-locks.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
+import { deriveKeyedGroup, getSystemUser, SYSTEM_USER } from '../../core/rules/system-user.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {

@@ -1,11 +1,11 @@
 /** The context for applying one command, and helpers that build its results. */
 import type { Reason } from '../../core/errors.ts';
 import { CLOCK_CORRECTION_MS_MIN } from '../../core/clock.ts';
-import { NO_ID } from '../../core/command.ts';
-import { encodeFacts, type Facts } from '../../core/facts.ts';
+import { NO_ID } from '../../core/commands/command.ts';
+import { encodeFacts, type Facts } from '../../core/commands/facts.ts';
 import { invariant } from '../../core/invariant.ts';
-import { hashPayload } from '../../core/payload-hash.ts';
-import { encodeRow, ROW_FLAG } from '../../core/row.ts';
+import { hashPayload } from '../../core/commands/payload-hash.ts';
+import { encodeRow, ROW_FLAG } from '../../core/commands/row.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { CommandResult, ApplyResult } from './contract.ts';
 import type { LiveConversation } from './live-conversation.ts';
@@ -13,9 +13,9 @@ import type { RecentIds } from './recent-ids.ts';
 import type { RowAllocator } from './row-allocator.ts';
 import type { ShardSettings } from './shard-settings.ts';
 import type { TargetCache } from './target-cache.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 
 export interface ApplyContext {
   readonly live: LiveConversation;

@@ -2,9 +2,9 @@
  * The boundary between applications. A conversation belongs to its creator's application. Only that application's users
  * can join it, except that its backend can also add workspace accounts. Anything else appears not to exist.
  */
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 import { isZero } from '../../core/bytes.ts';
-import { COMMAND_KIND, type Command } from '../../core/command.ts';
+import { COMMAND_KIND, type Command } from '../../core/commands/command.ts';
 import { encodeId } from '../../core/ids.ts';
 import {
   createRejection,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { appendChangeKey } from '../../core/change-key.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { appendChangeKey } from '../../core/commands/change-key.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { assertRejected, testId, getSequence, Shard } from './test-kit.ts';
 
 const [ANA, BO, CEM] = [testId(1), testId(2), testId(3)];

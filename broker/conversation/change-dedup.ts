@@ -4,8 +4,8 @@
  * would be added back. Changes are recorded like sends that do not use an outbox: in the same ring buffer and in the
  * shard's recent IDs. The system user is not a member, so its conditional upserts use only the recent IDs.
  */
-import { findChangeKeyOffset, isConditionalUpsert } from '../../core/change-key.ts';
-import { COMMAND_OFFSET } from '../../core/command.ts';
+import { findChangeKeyOffset, isConditionalUpsert } from '../../core/commands/change-key.ts';
+import { COMMAND_OFFSET } from '../../core/commands/command.ts';
 import type { ApplyContext } from './apply-context.ts';
 import type { CommandResult, ApplyResult } from './contract.ts';
 import { toRecentId } from './recent-ids.ts';

@@ -4,11 +4,11 @@ import {
   COMMAND_KIND,
   markServerAdmin,
   type UpdateConversationCommand,
-} from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
-import { BODY_KIND } from '../../core/row.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { getSettingsUpdate } from '../placement/shard-settings.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';

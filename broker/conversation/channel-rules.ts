@@ -1,8 +1,8 @@
 /** The rules that feature level `channelRules` adds: the rights of members and server admins, and name reservations. */
 import { sameBytes, utf8 } from '../../core/bytes.ts';
-import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
-import type { ConversationProperties, NameClaim } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import { CHANNEL_DEFAULTS } from '../../core/rules/channel-rules.ts';
+import type { ConversationProperties, NameClaim } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { SETTINGS_BIT } from './header.ts';

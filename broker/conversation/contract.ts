@@ -3,10 +3,10 @@
  * resident state and the entry, never a clock, the disk or configuration outside the log. Everything a command needs
  * must be resident before the command is proposed (`getPrerequisites`), and stays pinned until the command is applied.
  */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Reason } from '../../core/errors.ts';
 import type { ShardSettings } from './shard-settings.ts';
-import type { ConversationProperties, GroupSettings } from '../../core/command.ts';
+import type { ConversationProperties, GroupSettings } from '../../core/commands/command.ts';
 import type { ThreadState } from './thread-state.ts';
 
 /** A stored piece of a conversation's live state: a header, member page or sender record. */

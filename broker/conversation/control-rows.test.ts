@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { text, utf8 } from '../../core/bytes.ts';
-import { SEND_OFFSET, SEND_FLAG } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { SEND_OFFSET, SEND_FLAG } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import type { ApplyResult } from './contract.ts';
 import { decodeOverlay } from './overlay.ts';
 import { changeReactions, listReactors, tallyReactions } from './reactions.ts';

@@ -2,10 +2,10 @@
  * Edits, deletes and reactions are separate rows that modify an earlier row through its overlay. A delete erases the
  * content, edits and reactions, but leaves a tombstone that retains the row's fixed-size fields and hash.
  */
-import { COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import { COMMAND_OFFSET, SEND_FLAG } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { invariant } from '../../core/invariant.ts';
-import { BODY_KIND, isMessage, ROW_AT, RowView } from '../../core/row.ts';
+import { BODY_KIND, isMessage, ROW_AT, RowView } from '../../core/commands/row.ts';
 import { PINS_MAX } from '../../core/portable/limits.ts';
 import {
   commitResult,

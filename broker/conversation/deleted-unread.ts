@@ -9,7 +9,7 @@
  * A message stays in the list until all members have read past it. Limitation: the list holds only the latest 256 messages.
  * If a member has more unread deleted messages than that, the older ones still count as unread.
  */
-import { ROW_FLAG, type RowView } from '../../core/row.ts';
+import { ROW_FLAG, type RowView } from '../../core/commands/row.ts';
 import type { ApplyContext } from './apply-context.ts';
 import { DELETED_BYTES, type HeaderCursor } from './header.ts';
 import type { MemberCursor } from './member.ts';

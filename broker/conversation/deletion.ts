@@ -4,7 +4,7 @@
  * trim. If the deletion's proposer does not send them all, the leader's trimmer does.
  */
 import { EMPTY } from '../../core/bytes.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import {
   readApplicationData,
   readType,

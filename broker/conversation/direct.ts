@@ -5,8 +5,8 @@
  * conversation is not yet visible to anyone.
  */
 import { compareBytes, sameBytes } from '../../core/bytes.ts';
-import type { SetBlockCommand } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import type { SetBlockCommand } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import { createRejection, reject, registerResult, type ApplyContext } from './apply-context.ts';

@@ -3,8 +3,8 @@
  * overlay holds the current mentions if an edit changed them.
  */
 import { sameBytes } from '../../core/bytes.ts';
-import { SEND_FLAG, type SendView } from '../../core/command.ts';
-import { ROW_FLAG, type RowView } from '../../core/row.ts';
+import { SEND_FLAG, type SendView } from '../../core/commands/command.ts';
+import { ROW_FLAG, type RowView } from '../../core/commands/row.ts';
 import type { ApplyContext } from './apply-context.ts';
 import { recordEditedMentionAll } from './deleted-unread.ts';
 import { FEATURE_LEVEL } from './features.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SEND_FLAG } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
   assertRejected,

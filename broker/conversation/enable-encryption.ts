@@ -2,9 +2,9 @@
  * Permanently enables end-to-end encryption in an existing conversation. The change is recorded as a row in the log, so
  * every message either comes before that row and stays readable, or comes after it and must be encrypted.
  */
-import type { UpdateConversationCommand } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import type { UpdateConversationCommand } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import {
   appendFacts,
   commitResult,

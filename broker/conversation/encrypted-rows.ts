@@ -4,12 +4,12 @@
  * row. As a result, a message is never encrypted for a member who has left and never excludes a member who has joined,
  * and only one of two concurrent commits succeeds.
  */
-import { SEND_FLAG, type SendView } from '../../core/command.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { SEND_FLAG, type SendView } from '../../core/commands/command.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import type { ShardSettings } from './shard-settings.ts';
-import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../core/rules/channel-rules.ts';
 
 const SEALED_MEMBERS_MAX = 350;
 

@@ -1,10 +1,10 @@
 /** An exception in `apply` stops the shard on every replica, so no number that a command can hold may cause one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { BODY_KIND } from '../../core/row.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { COMMAND_KIND, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { getSequence, Shard, testId } from './test-kit.ts';
 
 const [OWNER, MEMBER] = [testId(1), testId(2)];

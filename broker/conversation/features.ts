@@ -4,7 +4,7 @@
  * the new level, and it is never lowered. Until it is raised, commands that require the new level are rejected, so that
  * replicas on different versions behave identically.
  */
-import { CHANNEL_RULES_LEVEL } from '../../core/channel-rules.ts';
+import { CHANNEL_RULES_LEVEL } from '../../core/rules/channel-rules.ts';
 
 export const FEATURE_LEVEL = {
   first: 1,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { newApplicationUser } from '../../core/application.ts';
+import { newApplicationUser } from '../../core/rules/application.ts';
 import { EMPTY, hex } from '../../core/bytes.ts';
 import {
   COMMAND_KIND,
@@ -8,14 +8,14 @@ import {
   type Command,
   type OpenGroupDmCommand,
   type SendCommand,
-} from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
-import { deriveGroupDm } from '../../core/group-dm.ts';
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { deriveGroupDm } from '../../core/rules/group-dm.ts';
 import { encodeId } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { BODY_KIND } from '../../core/row.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import type { ApplyResult, ConversationView } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { assertRejected, getSequence, OPEN_GROUP, Shard, testId } from './test-kit.ts';

@@ -8,11 +8,11 @@ import {
   type Command,
   type OpenGroupDmCommand,
   type UpdateConversationCommand,
-} from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
-import { deriveGroupDm, isGroupDmSize } from '../../core/group-dm.ts';
+} from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { deriveGroupDm, isGroupDmSize } from '../../core/rules/group-dm.ts';
 import { encodeId } from '../../core/ids.ts';
-import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
+import { isSystemUser, SYSTEM_USER } from '../../core/rules/system-user.ts';
 import {
   appendFacts,
   commitResult,

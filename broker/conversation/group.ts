@@ -1,7 +1,7 @@
 /** Group creation and closing, and authorization of group changes. */
 import { sameBytes, utf8 } from '../../core/bytes.ts';
-import type { CloseConversationCommand, CreateGroupCommand } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import type { CloseConversationCommand, CreateGroupCommand } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import {
   appendFacts,
@@ -20,7 +20,7 @@ import { HEADER_FLAG, HEADER_KIND, encodeSettingsByte } from './header.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 import { checkProperties, setProperties } from './properties.ts';
 import { checkLock } from './locks.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { checkNameClaim, getActingRole, withChannelDefaults } from './channel-rules.ts';
 
 /** Keeps the header small. Gateways limit names to 100 code points, so a valid name never exceeds this many bytes. */

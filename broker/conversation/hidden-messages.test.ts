@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SEND_FLAG } from '../../core/command.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { HIDDEN_MAX } from './hidden-messages.ts';
 import { assertRejected, DirectFixture, testId, Shard } from './test-kit.ts';
 

@@ -2,8 +2,8 @@
  * Messages that a member has hidden from their own view. They are stored in a per-member list (mentions.ts) rather than
  * as rows, so other members cannot see what is hidden. A hidden message no longer counts as unread.
  */
-import type { HideMessageCommand } from '../../core/command.ts';
-import { isMessage, ROW_FLAG, RowView } from '../../core/row.ts';
+import type { HideMessageCommand } from '../../core/commands/command.ts';
+import { isMessage, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import {
   createRejection,
   reject,

@@ -3,7 +3,7 @@
  * (runtime/flush). A hold applies either to one conversation or to every conversation that a given user is or was a
  * member of.
  */
-import type { HoldsCommand } from '../../core/command.ts';
+import type { HoldsCommand } from '../../core/commands/command.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { isSameIdAt } from './packed.ts';
 

@@ -1,12 +1,12 @@
 /** Tests for imported history in the state machine. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {

@@ -15,7 +15,7 @@
  *   66      u8        1 if the invitation admits no guests
  *   67      u8        zero
  */
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { INVITATION_BYTES, type HeaderCursor } from './header.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { readU48, writeU48 } from './packed.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { INVITATIONS_MAX } from './invitations.ts';
 import { assertRejected, DirectFixture, testId, getSequence, Shard } from './test-kit.ts';

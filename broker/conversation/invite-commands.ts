@@ -6,9 +6,9 @@ import type {
   AcceptInviteCommand,
   CreateInviteCommand,
   RevokeInviteCommand,
-} from '../../core/command.ts';
+} from '../../core/commands/command.ts';
 import { isZero, sameBytes } from '../../core/bytes.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import {
   appendFacts,
   commitResult,

@@ -1,6 +1,6 @@
 /** Lets a user join a channel without an invitation. A user who left can join again, but a removed or banned user cannot. */
-import type { JoinChannelCommand } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import type { JoinChannelCommand } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import {
   commitResult,
   createRejection,

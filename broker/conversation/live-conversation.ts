@@ -3,9 +3,9 @@
  * operations that move bytes. All changes that a command makes to packed state go through this class, so units are
  * marked dirty and cursors are repositioned in one place.
  */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import {
   ABOUT_BYTES,
   BUCKET_BYTES,

@@ -3,8 +3,8 @@ import type {
   ConversationProperties,
   GroupChange,
   UpdateConversationCommand,
-} from '../../core/command.ts';
-import { listLocked, LOCK_BIT, type MemberProperty } from '../../core/property-locks.ts';
+} from '../../core/commands/command.ts';
+import { listLocked, LOCK_BIT, type MemberProperty } from '../../core/rules/property-locks.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 
 type UpdateField = Exclude<

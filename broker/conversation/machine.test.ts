@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import { InvariantViolation } from '../../core/invariant.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { BUCKET_MS } from './header.ts';
 import {
   createConversationMachine,

@@ -18,11 +18,11 @@ import {
   SendView,
   readTimestamp,
   type Command,
-} from '../../core/command.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
+} from '../../core/commands/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { invariant } from '../../core/invariant.ts';
-import { getOriginTime } from '../../core/origin-time.ts';
-import { BODY_KIND, ROW_AT, RowView } from '../../core/row.ts';
+import { getOriginTime } from '../../core/commands/origin-time.ts';
+import { BODY_KIND, ROW_AT, RowView } from '../../core/commands/row.ts';
 import {
   computeImportTime,
   computeLogTime,
@@ -92,7 +92,7 @@ import { THREAD_INDEX_SEQUENCE } from './thread-index.ts';
 import { applyThreadUpdate } from './threads.ts';
 import { announceMembers, applyOpenGroupDm, checkGroupDm } from './group-dm.ts';
 import { checkBoundary, checkCaller } from './boundary.ts';
-import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
+import { isSystemUser, SYSTEM_USER } from '../../core/rules/system-user.ts';
 
 export interface ConversationMachineOptions {
   /** The initial value of the running effects checksum, so that it can be resumed after a restart. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { readStoredHeader } from './stored-header.ts';
 import { DirectFixture, getSequence, Shard, testId } from './test-kit.ts';

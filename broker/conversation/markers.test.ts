@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SEND_FLAG } from '../../core/command.ts';
-import { BODY_KIND, type BodyKind } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import { BODY_KIND, type BodyKind } from '../../core/commands/row.ts';
 import { DELETED_UNREAD_MAX } from './deleted-unread.ts';
 import { MENTIONS_MAX } from './mentions.ts';
 import {

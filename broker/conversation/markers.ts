@@ -9,9 +9,9 @@
  * ordinal, own mention-all.
  */
 import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';
-import { COMMAND_OFFSET, COMMAND_HEADER_BYTES, MARK_FLAG } from '../../core/command.ts';
+import { COMMAND_OFFSET, COMMAND_HEADER_BYTES, MARK_FLAG } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
-import { ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
+import { ROW_AT, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import {
   createRejection,
   reject,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
   assertRejected,

@@ -8,9 +8,9 @@ import type {
   ForgetMemberCommand,
   RemoveMemberCommand,
   SetRoleCommand,
-} from '../../core/command.ts';
+} from '../../core/commands/command.ts';
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
-import { ROLE, type MemberChange } from '../../core/facts.ts';
+import { ROLE, type MemberChange } from '../../core/commands/facts.ts';
 import {
   appendFacts,
   commitResult,
@@ -35,7 +35,7 @@ import { endUserInvitations } from './invite-commands.ts';
 import { clearHistories } from './marker-history.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import { checkBans, isBanned } from './restrictions.ts';
 import { checkWritable } from './properties.ts';
 import { getActingRole } from './channel-rules.ts';

@@ -3,8 +3,8 @@
  * notifications and file retention read it there. The payload hash is unchanged, so retries are still recognized.
  */
 import { toDataView } from '../../core/bytes.ts';
-import { SEND_FLAG, SEND_OFFSET, SendView } from '../../core/command.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { SEND_FLAG, SEND_OFFSET, SendView } from '../../core/commands/command.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import type { ApplyContext, Rejection } from './apply-context.ts';
 import { checkLock } from './locks.ts';
 import type { SendContext } from './sent-row.ts';

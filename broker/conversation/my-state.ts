@@ -2,7 +2,7 @@
  * A member's private registers for a conversation, visible only to that member. Each register is read as a whole, and
  * the last write wins.
  */
-import type { SetMyStateCommand } from '../../core/command.ts';
+import type { SetMyStateCommand } from '../../core/commands/command.ts';
 import { reject, registerResult, type ApplyContext } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { checkMembership } from './group.ts';

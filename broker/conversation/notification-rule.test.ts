@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY, hex } from '../../core/bytes.ts';
-import { COMMAND_KIND, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import type { ApplyResult } from './contract.ts';
 import { DELETED_UNREAD_MAX } from './deleted-unread.ts';
 import { FEATURE_LEVEL } from './features.ts';

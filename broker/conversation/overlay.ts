@@ -18,7 +18,7 @@
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
-import { ROW_FLAG, type RowView } from '../../core/row.ts';
+import { ROW_FLAG, type RowView } from '../../core/commands/row.ts';
 
 const OVERLAY_VERSION = 1;
 const DELETED = 1;

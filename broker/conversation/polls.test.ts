@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SEND_FLAG } from '../../core/command.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { BODY_KIND, redactRow, RowView } from '../../core/commands/row.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {

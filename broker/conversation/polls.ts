@@ -1,8 +1,8 @@
 /** The rules for edits and reactions that target a poll (docs/decisions/0096-poll-shapes.md). */
 import { text } from '../../core/bytes.ts';
-import type { SendView } from '../../core/command.ts';
-import { getOptionCount, isMultipleChoice } from '../../core/poll-shape.ts';
-import type { RowView } from '../../core/row.ts';
+import type { SendView } from '../../core/commands/command.ts';
+import { getOptionCount, isMultipleChoice } from '../../core/commands/poll-shape.ts';
+import type { RowView } from '../../core/commands/row.ts';
 import { parseVote } from '../../core/portable/messages/poll-votes.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';

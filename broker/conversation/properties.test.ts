@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
+import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ApplyResult } from './contract.ts';

@@ -1,7 +1,7 @@
 /** The channel flags, topic and message timer of a conversation, which are stored in its header (header.ts). */
 import { text, utf8 } from '../../core/bytes.ts';
-import type { Command, ConversationProperties } from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
+import type { Command, ConversationProperties } from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {

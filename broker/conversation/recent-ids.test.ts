@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
-import { appendChangeKey } from '../../core/change-key.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { appendChangeKey } from '../../core/commands/change-key.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { RECENT_IDS_MAX, RecentIds, TICK_MS, RETAINED_TICKS } from './recent-ids.ts';

@@ -16,10 +16,10 @@
  *   16      32 bytes each  entries: 12-byte keyed digest, 8-byte payload hash, u48 sequence number, u48 timestamp
  */
 import { EMPTY, u32At } from '../../core/bytes.ts';
-import { COMMAND_OFFSET } from '../../core/command.ts';
+import { COMMAND_OFFSET } from '../../core/commands/command.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { hashPayload } from '../../core/payload-hash.ts';
+import { hashPayload } from '../../core/commands/payload-hash.ts';
 import type { StateUnit } from './contract.ts';
 import { toChunk, readU48, writeU48, type Chunk } from './packed.ts';
 import { KEY_TTL_MS, type DedupResult, type KeyQuery } from './send-window.ts';

@@ -3,7 +3,7 @@
  * contract, not from the implementation, and favors clarity over speed. Results are returned as strings. For tests
  * only.
  */
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import type { ModelIds } from './reference-ids.ts';
 import type { Change, KeyState, ModelMember, ModelRow, Window } from './reference-state.ts';
 import {

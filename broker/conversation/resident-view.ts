@@ -1,8 +1,8 @@
 /** A zero-copy, read-only view of a resident conversation. */
-import { getApplication, type ApplicationId } from '../../core/application.ts';
+import { getApplication, type ApplicationId } from '../../core/rules/application.ts';
 import { sameBytes, text } from '../../core/bytes.ts';
-import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
-import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
+import { isSystemUser, SYSTEM_USER } from '../../core/rules/system-user.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/rules/group-dm.ts';
 import type {
   ApplicationData,
   BucketView,

@@ -8,7 +8,7 @@
  * header (stored-header.ts). Other conversations store each unit under its own key.
  */
 import { EMPTY } from '../../core/bytes.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Arena } from './arena.ts';
 import type { DirtyUnit, StateUnit } from './contract.ts';

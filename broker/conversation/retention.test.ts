@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import type { ApplyResult } from './contract.ts';
 import {
   assertRejected,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeUuid } from '../../core/ids.ts';
-import { SCHEDULE_OUTBOX_ID } from '../../core/schedule-outbox.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../core/rules/schedule-outbox.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
   assertRejected,

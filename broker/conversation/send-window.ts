@@ -10,7 +10,7 @@
 import { readU53, writeU53 } from '../../core/bytes.ts';
 import { decodeUuid } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { SCHEDULE_OUTBOX_ID } from '../../core/schedule-outbox.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../core/rules/schedule-outbox.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { readU48, isSameIdAt, writeU48 } from './packed.ts';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SEND_FLAG } from '../../core/command.ts';
+import { SEND_FLAG } from '../../core/commands/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import {
   assertRejected,
   assertReplayed,

@@ -3,14 +3,19 @@
  * their original result, even if the send would no longer be allowed. Ordering, permissions and the gateway's veto are
  * checked next. A row is appended only after all checks pass.
  */
-import { COMMAND_OFFSET, SEND_OFFSET, SEND_FLAG, type SendView } from '../../core/command.ts';
+import {
+  COMMAND_OFFSET,
+  SEND_OFFSET,
+  SEND_FLAG,
+  type SendView,
+} from '../../core/commands/command.ts';
 import { isReason, type Reason } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { sameBytes, text } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import {
   commitResult,
   createRejection,

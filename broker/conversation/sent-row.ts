@@ -5,9 +5,15 @@ import {
   SEND_OFFSET,
   SEND_FLAG,
   type SendView,
-} from '../../core/command.ts';
+} from '../../core/commands/command.ts';
 import { writeU53 } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, ROW_VERSION } from '../../core/row.ts';
+import {
+  BODY_KIND,
+  ROW_AT,
+  ROW_FIXED_BYTES,
+  ROW_FLAG,
+  ROW_VERSION,
+} from '../../core/commands/row.ts';
 import { advanceHead, type ApplyContext } from './apply-context.ts';
 import { freezeNewSlot } from './frozen-markers.ts';
 import { isSameIdAt } from './packed.ts';

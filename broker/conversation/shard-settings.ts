@@ -5,7 +5,7 @@
  * the cluster map and the channel size limit come last, and are omitted if they are empty and nothing follows them.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
-import type { ShardSettingsCommand } from '../../core/command.ts';
+import type { ShardSettingsCommand } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import { HEADER_KIND } from './header.ts';
 import { FEATURE_LEVEL } from './features.ts';

@@ -10,9 +10,9 @@ import {
   type SystemCommand,
   type CreateDirectCommand,
   type SetLifecycleCommand,
-} from '../../core/command.ts';
-import { ROLE } from '../../core/facts.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+} from '../../core/commands/command.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import {
   appendFacts,

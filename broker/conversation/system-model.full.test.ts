@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { ROLE } from '../../core/facts.ts';
-import { BODY_KIND } from '../../core/row.ts';
-import { deriveKeyedGroup, SYSTEM_USER } from '../../core/system-user.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
+import { deriveKeyedGroup, SYSTEM_USER } from '../../core/rules/system-user.ts';
 import type { ApplyResult } from './contract.ts';
 import { Shard, testId } from './test-kit.ts';
 

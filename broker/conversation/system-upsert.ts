@@ -1,11 +1,15 @@
 /** Creates a keyed group, or sets the fields of a conversation, on behalf of an application's backend. */
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 import { sameBytes, utf8 } from '../../core/bytes.ts';
-import type { GroupSettings, UpsertExtension, UpsertGroupCommand } from '../../core/command.ts';
-import { CUSTOM_BYTES_MAX, toCanonicalCustom } from '../../core/custom-data.ts';
-import { ROLE } from '../../core/facts.ts';
-import { mergePatch } from '../../core/merge-patch.ts';
-import { deriveKeyedGroup, SYSTEM_USER } from '../../core/system-user.ts';
+import type {
+  GroupSettings,
+  UpsertExtension,
+  UpsertGroupCommand,
+} from '../../core/commands/command.ts';
+import { CUSTOM_BYTES_MAX, toCanonicalCustom } from '../../core/rules/custom-data.ts';
+import { ROLE } from '../../core/commands/facts.ts';
+import { mergePatch } from '../../core/rules/merge-patch.ts';
+import { deriveKeyedGroup, SYSTEM_USER } from '../../core/rules/system-user.ts';
 import {
   readApplicationData,
   readType,

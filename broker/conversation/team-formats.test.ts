@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY, hex } from '../../core/bytes.ts';
-import { COMMAND_KIND, markServerAdmin } from '../../core/command.ts';
-import { decodeCommand, encodeCommand } from '../../core/command-codec.ts';
-import { deriveGroupDm } from '../../core/group-dm.ts';
-import { toPollShape } from '../../core/poll-shape.ts';
+import { COMMAND_KIND, markServerAdmin } from '../../core/commands/command.ts';
+import { decodeCommand, encodeCommand } from '../../core/commands/command-codec.ts';
+import { deriveGroupDm } from '../../core/rules/group-dm.ts';
+import { toPollShape } from '../../core/commands/poll-shape.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { decodeOverlay, encodeOverlay, NO_OVERLAY } from './overlay.ts';
 import { decodeShardSettings, encodeShardSettings } from './shard-settings.ts';

@@ -16,11 +16,11 @@ import {
   type SendCommand,
   type SetMyStateCommand,
   type UpdateConversationCommand,
-} from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { directConversationRaw, groupConversationRaw } from '../../core/ids.ts';
-import { hashPayload } from '../../core/payload-hash.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { hashPayload } from '../../core/commands/payload-hash.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import { utf8 } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
 import {

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY, hex } from '../../core/bytes.ts';
-import { COMMAND_KIND, SEND_FLAG, SEND_OFFSET, type GroupSettings } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import {
+  COMMAND_KIND,
+  SEND_FLAG,
+  SEND_OFFSET,
+  type GroupSettings,
+} from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { decodeOverlay, encodeOverlay } from './overlay.ts';
 import {

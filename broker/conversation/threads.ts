@@ -2,9 +2,9 @@
  * Applies replies, their edits and deletions, follows and read markers to threads. Each change rewrites the root's overlay
  * (thread-state.ts) and the conversation's thread index (thread-index.ts), so both must be in the target cache.
  */
-import type { SendView, UpdateThreadCommand } from '../../core/command.ts';
+import type { SendView, UpdateThreadCommand } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
-import { isMessage, ROW_FLAG, RowView } from '../../core/row.ts';
+import { isMessage, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import {
   createRejection,
   registerResult,

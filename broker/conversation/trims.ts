@@ -4,8 +4,8 @@
  * that unread counts stay accurate. Rows that all members have read can be removed in bulk, and subsequent reads start
  * after the removed range.
  */
-import { NO_ID, type TrimCommand } from '../../core/command.ts';
-import { isMessage, RowView } from '../../core/row.ts';
+import { NO_ID, type TrimCommand } from '../../core/commands/command.ts';
+import { isMessage, RowView } from '../../core/commands/row.ts';
 import {
   appendFacts,
   commitResult,

@@ -1,5 +1,5 @@
 /** A backend's group with two members and no name lists its members, so that each can see the other's name as its title. */
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import type { LiveConversation } from './live-conversation.ts';
 

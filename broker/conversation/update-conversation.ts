@@ -4,9 +4,12 @@
  * set retention for direct conversations.
  */
 import { isZero, sameBytes, utf8 } from '../../core/bytes.ts';
-import type { ConversationProperties, UpdateConversationCommand } from '../../core/command.ts';
+import type {
+  ConversationProperties,
+  UpdateConversationCommand,
+} from '../../core/commands/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import {
   appendFacts,
   commitResult,

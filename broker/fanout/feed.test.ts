@@ -7,7 +7,7 @@ import {
   kindAt,
   positionAt,
   shardAt,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import { FeedHistories } from './feed-history.ts';
 import { Feed } from './feed.ts';
 import { Planner } from './planner.ts';

@@ -5,8 +5,8 @@
  * log.
  */
 import { invariant } from '../../core/invariant.ts';
-import { RESUMED_FLAG } from '../../core/record-flags.ts';
-import { RECORD, type SlabWriter } from '../../core/record.ts';
+import { RESUMED_FLAG } from '../../core/wire/record-flags.ts';
+import { RECORD, type SlabWriter } from '../../core/wire/record.ts';
 
 import type { FeedCursor, FeedSource, Replay, ReplayBudget } from './replay.ts';
 

@@ -6,12 +6,16 @@
  * Removed members receive `removed`, but not the row that removed them or any later rows.
  */
 import { allocateTransient, ByteWriter } from '../../core/bytes.ts';
-import { encodeReceipts, type ReceiptsPayload } from '../../core/link-payload.ts';
+import { encodeReceipts, type ReceiptsPayload } from '../../core/wire/link-payload.ts';
 import { invariant } from '../../core/invariant.ts';
-import { RECORD, type RecordKind } from '../../core/record.ts';
-import { encodeTypingSignal, type TypingSignal } from '../../core/typing-signal.ts';
-import { CONVERSATION_FLAG, RECORD_COUNT_MAX, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
-import { BODY_KIND, redactRow, ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
+import { RECORD, type RecordKind } from '../../core/wire/record.ts';
+import { encodeTypingSignal, type TypingSignal } from '../../core/wire/typing-signal.ts';
+import {
+  CONVERSATION_FLAG,
+  RECORD_COUNT_MAX,
+  ROW_RECORD_FLAG,
+} from '../../core/wire/record-flags.ts';
+import { BODY_KIND, redactRow, ROW_AT, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import type {
   ConversationView,
   MembershipChange,

@@ -2,7 +2,7 @@
  * Pushes a shard's recorded events to one gateway that missed them. Frames are built from the current state, so a
  * conversation or marker never moves backward, and a user who has since been removed receives only the removal.
  */
-import { encodeAccountEvent } from '../../core/link-payload.ts';
+import { encodeAccountEvent } from '../../core/wire/link-payload.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import type { FeedEvent, FeedHistory } from './feed-history.ts';
 import type { Planner, PushOrigin } from './planner.ts';

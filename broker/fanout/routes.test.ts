@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SlabWriter } from '../../core/record.ts';
+import { SlabWriter } from '../../core/wire/record.ts';
 import { Routes, type Outlet } from './routes.ts';
 
 function createId(n: number): Uint8Array {

@@ -2,8 +2,8 @@
  * Maps users to the gateways that serve them. A gateway assigns each of its users a handle, a 4-byte number that
  * identifies the user in frames.
  */
-import { IdMap } from '../../core/id-map.ts';
-import type { SlabWriter } from '../../core/record.ts';
+import { IdMap } from '../../core/collections/id-map.ts';
+import type { SlabWriter } from '../../core/wire/record.ts';
 
 /** The fan-out side of the Link to a gateway. */
 export interface Outlet {

@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../../core/node-ids.ts';
+import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../../core/wire/node-ids.ts';
 import { NARROW_SHARDS_MAX } from '../../core/shard-count.ts';
 import type { Placement } from './replica-placement.ts';
 import { inherit } from './shard-map.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { type ReplicaId, SLOT_COUNT, getSlot } from '../../core/ids.ts';
 import { Owner } from './owner.ts';
 import { placeShards, type Placement } from './replica-placement.ts';

@@ -5,7 +5,7 @@
  */
 import type { ReplicaId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { BYTE_NODE_ID_MAX } from '../../core/node-ids.ts';
+import { BYTE_NODE_ID_MAX } from '../../core/wire/node-ids.ts';
 
 /** The nodes that host a shard's replicas. The first node is the preferred leader. */
 export type Placement = readonly ReplicaId[];

@@ -4,11 +4,11 @@
  * configuration changes. The cluster ID, epoch and hash key always keep the values from the first entry.
  */
 import { sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID, type ShardSettingsCommand } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID, type ShardSettingsCommand } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { CHANNEL_MEMBERS_DEFAULT, CHANNEL_RULES_LEVEL } from '../../core/channel-rules.ts';
+import { CHANNEL_MEMBERS_DEFAULT, CHANNEL_RULES_LEVEL } from '../../core/rules/channel-rules.ts';
 
 export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key' | 'caller'>;
 /** The settings that come from a node's configuration. */

@@ -1,7 +1,7 @@
 // @gate
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { decodeBlock } from '../../storage-engine/block.ts';
 import { PREFIX } from '../../storage-engine/keys.ts';
 import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { RowView } from '../../core/row.ts';
+import { RowView } from '../../core/commands/row.ts';
 import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from './testing/test-commands.ts';
 import type { TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';

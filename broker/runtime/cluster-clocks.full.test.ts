@@ -2,8 +2,8 @@
 // @group broker
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
-import { RowView } from '../../core/row.ts';
+import { NOOP_LOGGER, type Logger } from '../../core/monitoring/observe.ts';
+import { RowView } from '../../core/commands/row.ts';
 import { ALL_ROWS, DIRECT, buildMessage } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 

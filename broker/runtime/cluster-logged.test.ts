@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import type { LogPage } from './journal/log-page.ts';
 import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
 import { DIRECT } from './testing/test-commands.ts';

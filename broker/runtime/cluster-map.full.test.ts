@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, type ReplicaId } from '../../core/ids.ts';
-import { RECORD } from '../../core/record.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { testId } from '../conversation/test-kit.ts';
 import { placeShards } from '../placement/replica-placement.ts';
 import { TestCluster } from './testing/test-cluster.ts';

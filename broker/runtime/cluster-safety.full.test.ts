@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { RECORD, SlabWriter } from '../../core/record.ts';
+import { RECORD, SlabWriter } from '../../core/wire/record.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { MemoryDisk } from '../../storage-engine/memory-disk.ts';

@@ -2,7 +2,7 @@
 // @group broker
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { RECORD } from '../../core/record.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { testId, buildSendCommand } from '../conversation/test-kit.ts';
 import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
 import { ALL_ROWS, ANA, BO, DIRECT, buildMessage, setBlock } from './testing/test-commands.ts';

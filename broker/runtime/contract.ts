@@ -2,7 +2,7 @@
  * The interface between a store and broker/service. The service handles queries (QueryHandler) using the store's reads
  * (store-reads.ts). Both run in the store's thread.
  */
-import type { ErrorFields } from '../../core/link-payload.ts';
+import type { ErrorFields } from '../../core/wire/link-payload.ts';
 import type { LogFilter } from './journal/log-page.ts';
 
 /** The current state of a row. `overlay` is empty if the row has not changed since it was appended. */
@@ -48,7 +48,7 @@ export interface LogRange extends LogFilter {
 }
 
 export interface Query {
-  /** A QueryNumber from core/query.ts, or an unknown number from a newer gateway. */
+  /** A QueryNumber from core/wire/query.ts, or an unknown number from a newer gateway. */
   readonly method: number;
   readonly caller: Uint8Array;
   readonly device: Uint8Array;

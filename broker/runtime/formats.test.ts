@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { ROW_FIXED_BYTES, ROW_FLAG, redactRow, RowView, encodeRow } from '../../core/row.ts';
+import {
+  ROW_FIXED_BYTES,
+  ROW_FLAG,
+  redactRow,
+  RowView,
+  encodeRow,
+} from '../../core/commands/row.ts';
 import { RECORD_KIND } from '../../storage-engine/contract.ts';
 import { FrameWriter, getFrameBody, readRecords } from '../../storage-engine/wal/frame.ts';
 import type { Entry, HardState } from '../consensus/message.ts';

@@ -12,8 +12,8 @@
  * may be missing from an account log in another shard. To cover this case, the couriers redeliver everything in the
  * journals.
  */
-import { COMMAND_KIND, commandKind, stampCommand } from '../../core/command.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, commandKind, stampCommand } from '../../core/commands/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import type { WalRecovery } from '../../storage-engine/contract.ts';

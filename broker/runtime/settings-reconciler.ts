@@ -7,10 +7,10 @@
  */
 import { sameBytes } from '../../core/bytes.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import { shardKey } from '../../storage-engine/keys.ts';
 import type { ClusterMap } from '../placement/cluster-map.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw } from '../../core/ids.ts';
-import { RECORD } from '../../core/record.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { createConversationMachine } from '../conversation/test-kit.ts';
 import {

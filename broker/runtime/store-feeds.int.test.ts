@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
-import { QUERY } from '../../core/query.ts';
-import { CONVERSATION_FLAG, RESUME_FLAG, RESUMED_FLAG } from '../../core/record-flags.ts';
-import { RECORD } from '../../core/record.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
+import { QUERY } from '../../core/wire/query.ts';
+import { CONVERSATION_FLAG, RESUME_FLAG, RESUMED_FLAG } from '../../core/wire/record-flags.ts';
+import { RECORD } from '../../core/wire/record.ts';
+import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { buildMarkCommand, testId } from '../conversation/test-kit.ts';
 import type { QueryHandler } from './contract.ts';
 import {

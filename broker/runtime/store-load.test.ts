@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw } from '../../core/ids.ts';
-import { RECORD } from '../../core/record.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { RECORD } from '../../core/wire/record.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { testId } from '../conversation/test-kit.ts';
 import { ShardMap } from '../placement/shard-map.ts';
 import {

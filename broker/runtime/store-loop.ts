@@ -6,11 +6,11 @@
  * `synced` submits the next frame before applying the current one, so the disk is never idle.
  */
 import type { Clock, Timers } from '../../core/clock.ts';
-import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
-import { IdleTimer } from '../../core/idle-timer.ts';
+import { DELAY_BOUNDS_S, Histogram } from '../../core/monitoring/histogram.ts';
+import { IdleTimer } from '../../core/concurrency/idle-timer.ts';
 import { invariant } from '../../core/invariant.ts';
-import { RecentMax } from '../../core/recent-max.ts';
-import { SlowLog } from '../../core/slow-log.ts';
+import { RecentMax } from '../../core/monitoring/recent-max.ts';
+import { SlowLog } from '../../core/monitoring/slow-log.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';

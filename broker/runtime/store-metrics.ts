@@ -1,5 +1,5 @@
 /** Collects a store's metrics. */
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import type { ClusterMap } from '../placement/cluster-map.ts';
 import { countShardsAtRisk } from '../placement/topology.ts';
 import type { Residency } from './commands/residency.ts';

@@ -1,7 +1,7 @@
 /** A store's dependencies and limits. They are supplied by server/ and have no defaults. */
 import type { Clock, Random, Timers } from '../../core/clock.ts';
 import type { Index, ReplicaId, ShardId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type {
   CommittedLog,
   StateStore,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ByteReader } from '../../core/bytes.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
-import { decodeAccountEvent, decodeReceipts } from '../../core/link-payload.ts';
-import { RECORD } from '../../core/record.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { decodeAccountEvent, decodeReceipts } from '../../core/wire/link-payload.ts';
+import { RECORD } from '../../core/wire/record.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
 import {
   ANA,

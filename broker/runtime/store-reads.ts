@@ -5,9 +5,9 @@
  */
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeArrival, type Arrival } from '../../core/link-payload.ts';
-import { redactRow, RowView } from '../../core/row.ts';
-import type { TypingSignal } from '../../core/typing-signal.ts';
+import { encodeArrival, type Arrival } from '../../core/wire/link-payload.ts';
+import { redactRow, RowView } from '../../core/commands/row.ts';
+import type { TypingSignal } from '../../core/wire/typing-signal.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import type { AccountMachine, DirectoryView } from '../account/contract.ts';
 import type { ConversationMachine, ConversationView } from '../conversation/contract.ts';

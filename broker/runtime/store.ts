@@ -1,11 +1,11 @@
 /** A store consists of its shards, their shared components, the Links to gateways, and the loop that drives them. */
-import { commandKey } from '../../core/command.ts';
-import { IdleTimer } from '../../core/idle-timer.ts';
+import { commandKey } from '../../core/commands/command.ts';
+import { IdleTimer } from '../../core/concurrency/idle-timer.ts';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import type { Link } from '../../core/link.ts';
-import type { Metered, MetricSample } from '../../core/observe.ts';
-import { Tasks } from '../../core/tasks.ts';
+import type { Link } from '../../core/wire/link.ts';
+import type { Metered, MetricSample } from '../../core/monitoring/observe.ts';
+import { Tasks } from '../../core/concurrency/tasks.ts';
 import type { Wal } from '../../storage-engine/contract.ts';
 import type { AccountMachine } from '../account/contract.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';

@@ -1,6 +1,6 @@
 /** Waits for work to finish, with a timeout in case a disk hangs. */
 import type { Timer, Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 export async function waitWithTimeout(
   { timers, log }: { readonly timers: Timers; readonly log: Logger },

@@ -2,9 +2,9 @@
  * Read access control for conversations. Members can read from their historyFrom up to the head, and former members
  * cannot read anything. Other users cannot tell whether the conversation exists.
  */
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 import { isZero } from '../../core/bytes.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ConversationView, MyView } from '../conversation/contract.ts';
 import { parseConversationRef, type ReadContext } from './read-context.ts';

@@ -2,7 +2,7 @@
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { getCodec, type Plain, type Fields } from '../../proto/codec.ts';
 import type { ActivityQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type {

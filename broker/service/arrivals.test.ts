@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { decodeArrival, type Arrival } from '../../core/link-payload.ts';
+import { decodeArrival, type Arrival } from '../../core/wire/link-payload.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
-import { QUERY } from '../../core/query.ts';
-import { RECORD } from '../../core/record.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
+import { QUERY } from '../../core/wire/query.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ArrivalsQuerySchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { testId } from '../conversation/test-kit.ts';

@@ -6,7 +6,7 @@
  * connection spent waiting.
  */
 import type { Clock } from '../../core/clock.ts';
-import { ARRIVALS_PER_MS } from '../../core/link-payload.ts';
+import { ARRIVALS_PER_MS } from '../../core/wire/link-payload.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   ArrivalPlace,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BUILT_IN } from '../../core/application.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import { encodeId } from '../../core/ids.ts';
-import { deriveKeyedGroup, getSystemUser } from '../../core/system-user.ts';
+import { deriveKeyedGroup, getSystemUser } from '../../core/rules/system-user.ts';
 import { Shard } from '../conversation/test-kit.ts';
 import { openReadable } from './access.ts';
 

@@ -2,7 +2,7 @@
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import { ROW_FLAG, RowView } from '../../core/row.ts';
+import { ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as link from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type * as api from '../../proto/gen/parley/client/v1/channels_pb.ts';
@@ -13,7 +13,7 @@ import { isVisible, PAGE_BYTES_MAX, readMessagesBefore, readRowsAfter } from './
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
 import { renderMessage } from './render.ts';
 import { quarantinedError } from '../../core/quarantine-error.ts';
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 
 const PREVIEW_MESSAGES_MAX = 50;
 /** The number of rows that a preview scans in each direction. */

@@ -10,8 +10,8 @@ import {
   ViewsQuerySchema,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { testId } from '../conversation/test-kit.ts';
 import {
   ANA,

@@ -1,7 +1,7 @@
 /** Implements Conversations.Get, .ListMembers, and the views used by lists and Resume. */
 import { ParleyError } from '../../core/errors.ts';
-import { USER_IDS_MAX } from '../../core/field-limits.ts';
-import { ROLE } from '../../core/facts.ts';
+import { USER_IDS_MAX } from '../../core/rules/field-limits.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { encodeId, ID_BYTES, parseId } from '../../core/ids.ts';
 import { ByteWriter, compareBytes, hex } from '../../core/bytes.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
@@ -31,7 +31,7 @@ import {
   clampPageSize,
   readMessagesBefore,
 } from './message-reads.ts';
-import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
+import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 import {
   parseConversationRef,
   type ReadContext,

@@ -1,6 +1,6 @@
 /** Reads content that was deleted while on hold, so that the operator can export it. */
 import { EMPTY } from '../../core/bytes.ts';
-import { RowView } from '../../core/row.ts';
+import { RowView } from '../../core/commands/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { HeldAnswer, HeldQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';

@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, encodeInviteCode, parseId } from '../../core/ids.ts';
-import { ROLE } from '../../core/facts.ts';
+import { ROLE } from '../../core/commands/facts.ts';
 import { isZero, sameBytes } from '../../core/bytes.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
 import { directConversationRaw, encodeId, newRawId } from '../../core/ids.ts';
-import type { TypingSignal } from '../../core/typing-signal.ts';
+import type { TypingSignal } from '../../core/wire/typing-signal.ts';
 import { LivePreviews } from './live-previews.ts';
 import type { ReadContext } from './read-context.ts';
 

@@ -2,12 +2,12 @@
  * Delivers the typing indicators and live previews of backends and bots, and holds readers' requests to stop. The leader
  * keeps no text, and every update is complete, so a new leader needs nothing from the previous one.
  */
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import { EMPTY, hex } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
-import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
-import { TYPING_EXPIRY_MS } from '../../core/typing-signal.ts';
+import { isSystemUser, SYSTEM_USER } from '../../core/rules/system-user.ts';
+import { TYPING_EXPIRY_MS } from '../../core/wire/typing-signal.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   StopPreviewAnswer,

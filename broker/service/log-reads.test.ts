@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { groupConversationRaw, getSlot } from '../../core/ids.ts';
-import { LOGGED_PER_MEMBER } from '../../core/query.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { LOGGED_PER_MEMBER } from '../../core/wire/query.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   LoggedAnswerSchema,

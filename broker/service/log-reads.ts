@@ -2,10 +2,10 @@
  * Reads the entries appended to a shard, so that they can be published to the topics that other services consume
  * (services/backend/events) and indexed for search. Returns full rows and current markers.
  */
-import { BUILT_IN } from '../../core/application.ts';
-import { IdMap } from '../../core/id-map.ts';
-import { LOGGED_PER_MEMBER, LOGGED_WITH_APPLICATIONS } from '../../core/query.ts';
-import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
+import { IdMap } from '../../core/collections/id-map.ts';
+import { LOGGED_PER_MEMBER, LOGGED_WITH_APPLICATIONS } from '../../core/wire/query.ts';
+import { BODY_KIND, redactRow, RowView } from '../../core/commands/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   LoggedAnswer,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   ListMessagesRequestSchema,

@@ -1,7 +1,7 @@
 /** Implements Messages.List, .ListRows and .ListReceipts, which return pages of a conversation as seen by a given member. */
 import { compareBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { getCodec, type Plain, type Sparse } from '../../proto/codec.ts';
 import {
   ListMessagesResponseSchema,

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_AT, ROW_FLAG, RowView, encodeRow } from '../../core/row.ts';
+import { BODY_KIND, ROW_AT, ROW_FLAG, RowView, encodeRow } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ScanAnswerSchema } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ListMessagesResponseSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';

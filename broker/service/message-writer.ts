@@ -4,7 +4,13 @@
  */
 import { allocateTransient, EMPTY } from '../../core/bytes.ts';
 import { writeIdDigits } from '../../core/ids.ts';
-import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
+import {
+  ROW_AT,
+  ROW_FIXED_BYTES,
+  ROW_FLAG,
+  RowView,
+  revealsDevice,
+} from '../../core/commands/row.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import type {

@@ -4,9 +4,9 @@
  */
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { ROLES } from '../../core/facts.ts';
+import { ROLES } from '../../core/commands/facts.ts';
 import { encodeId, ID_BYTES, splitRawIds } from '../../core/ids.ts';
-import { BODY_KIND, isMessage, RowView, type BodyKind } from '../../core/row.ts';
+import { BODY_KIND, isMessage, RowView, type BodyKind } from '../../core/commands/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   JournalAnswer,

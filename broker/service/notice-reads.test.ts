@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { getSlot } from '../../core/ids.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   JournalAnswerSchema,

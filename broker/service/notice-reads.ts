@@ -3,7 +3,7 @@
  * position. The push notification service uses this data to decide what to send (services/push).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { BODY_KIND, countsAsMessage, RowView } from '../../core/row.ts';
+import { BODY_KIND, countsAsMessage, RowView } from '../../core/commands/row.ts';
 import type { Fields, Plain, Sparse } from '../../proto/codec.ts';
 import type {
   Notice,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
-import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
+import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 
 const USER = newRawId(1);
 const PLACE = newRawId(2);

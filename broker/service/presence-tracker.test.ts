@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY } from '../../core/bytes.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
-import { QUERY } from '../../core/query.ts';
-import { ROUTES_FEATURE } from '../../core/record-flags.ts';
-import { RECORD } from '../../core/record.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
+import { QUERY } from '../../core/wire/query.ts';
+import { ROUTES_FEATURE } from '../../core/wire/record-flags.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { getCodec, type Sparse } from '../../proto/codec.ts';
 import {

@@ -5,7 +5,7 @@ import {
   COMMAND_KIND,
   commandKind,
   readTimestamp,
-} from '../../core/command.ts';
+} from '../../core/commands/command.ts';
 import { ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {

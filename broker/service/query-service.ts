@@ -4,8 +4,8 @@
  */
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Clock } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
-import { QUERY, type QueryMethod, type QueryNumber } from '../../core/query.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import { QUERY, type QueryMethod, type QueryNumber } from '../../core/wire/query.ts';
 import { getCodec, type Codec, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';

@@ -11,7 +11,7 @@ import { listReactors } from '../conversation/reactions.ts';
 import { unknownConversationError, openReadable } from './access.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
 import { readMessage, clampPageSize } from './message-reads.ts';
-import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
+import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 
 /** The page cursor is the slot number of the next member. */
 const PLACE_BYTES = 4;

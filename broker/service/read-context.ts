@@ -1,7 +1,7 @@
 /** The input and output types shared by all reads, and the ways that a caller can identify a conversation. */
 import { directConversationRaw, parseId } from '../../core/ids.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
-import type { QueryMethod } from '../../core/query.ts';
+import type { QueryMethod } from '../../core/wire/query.ts';
 import type { Queries } from '../../proto/queries.ts';
 import type { PresenceNotifier } from '../runtime/contract.ts';
 import type { StoreReads } from '../runtime/store-reads.ts';

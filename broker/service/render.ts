@@ -3,12 +3,18 @@
  * are decoded, so that the message can be rebuilt with the new text.
  */
 import { encodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
-import { NOTIFY_OVERRIDE } from '../../core/command.ts';
-import { BUILT_IN } from '../../core/application.ts';
-import { listLocked } from '../../core/property-locks.ts';
-import { ROLES } from '../../core/facts.ts';
+import { NOTIFY_OVERRIDE } from '../../core/commands/command.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
+import { listLocked } from '../../core/rules/property-locks.ts';
+import { ROLES } from '../../core/commands/facts.ts';
 import { isZero, sameBytes } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, RowView, revealsDevice, type BodyKind } from '../../core/row.ts';
+import {
+  BODY_KIND,
+  ROW_FLAG,
+  RowView,
+  revealsDevice,
+  type BodyKind,
+} from '../../core/commands/row.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

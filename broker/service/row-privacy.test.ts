@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
 import { encodeId, groupConversationRaw } from '../../core/ids.ts';
-import { RECORD } from '../../core/record.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { RECORD } from '../../core/wire/record.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';

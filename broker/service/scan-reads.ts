@@ -4,7 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   ScanAnswer,

@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import { ROW_FLAG, RowView } from '../../core/row.ts';
+import { ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import type { Fields, Plain, Sparse } from '../../proto/codec.ts';
 import type {
   CatchUpAnswer,
@@ -30,7 +30,7 @@ import {
   renderRows,
   readMessagesBefore,
 } from './message-reads.ts';
-import { decodePageToken, encodePageToken, type TokenScope } from '../../core/page-token.ts';
+import { decodePageToken, encodePageToken, type TokenScope } from '../../core/paging/page-token.ts';
 import { addKeptMemberships } from './quarantine-reads.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
 import { toConversationFields, renderMessage, renderReceipt } from './render.ts';

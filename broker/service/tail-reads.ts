@@ -1,5 +1,5 @@
 /** Implements Link.Tail, which locates the rows that a search must read because they are not indexed yet. */
-import { RowView } from '../../core/row.ts';
+import { RowView } from '../../core/commands/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   TailAnswer,

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { encodeId, groupConversationRaw } from '../../core/ids.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { getCodec, type Plain, type Fields } from '../../proto/codec.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';

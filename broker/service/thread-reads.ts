@@ -2,8 +2,8 @@
 import { EMPTY } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { splitRawIds } from '../../core/ids.ts';
-import { isMessage, RowView } from '../../core/row.ts';
-import { compareThreads, type ThreadPosition } from '../../core/thread-order.ts';
+import { isMessage, RowView } from '../../core/commands/row.ts';
+import { compareThreads, type ThreadPosition } from '../../core/paging/thread-order.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   NoticeFollower,

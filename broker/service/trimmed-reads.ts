@@ -1,6 +1,6 @@
 /** Reads the fixed fields that trimmed rows keep, so that an import does not store their messages again. */
 import { EMPTY } from '../../core/bytes.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { TrimmedAnswer, TrimmedQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Content } from '../../proto/gen/parley/v1/content_pb.ts';

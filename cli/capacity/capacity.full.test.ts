@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { RECORD, SlabWriter } from '../../core/record.ts';
+import { RECORD, SlabWriter } from '../../core/wire/record.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { SCALE_SETTINGS } from '../../platform/config/scale-settings.ts';

@@ -1,6 +1,6 @@
 /** Counts the slabs, control frames and calls between nodes, per second. */
 import { ROTATED_PEERS } from '../../broker/runtime/peers/audience.ts';
-import { DEFER_MS, UNROUTE_DEFER_MS } from '../../core/record.ts';
+import { DEFER_MS, UNROUTE_DEFER_MS } from '../../core/wire/record.ts';
 import { POLL_MS, POLLED_NODES_MAX } from '../../cluster/membership/gateway-directory.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { PING_MS } from '../../cluster/links/link-keepalive.ts';

@@ -3,7 +3,7 @@
  * pause, and when the receiver should return credits. Each slab is counted at its full length.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { LINK_QUEUE_BYTES_MAX, LINK_WINDOW_BYTES, type Link } from '../../core/link.ts';
+import { LINK_QUEUE_BYTES_MAX, LINK_WINDOW_BYTES, type Link } from '../../core/wire/link.ts';
 
 /** A Link whose receiver can apply backpressure to the sender. Relays need this. */
 export interface RelayLink extends Link {

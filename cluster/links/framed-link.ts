@@ -5,9 +5,9 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { LinkEvents } from '../../core/link.ts';
-import { decodeError, encodeError } from '../../core/link-payload.ts';
-import { SLAB_BYTES, Slab, isCompleteSlab } from '../../core/record.ts';
+import type { LinkEvents } from '../../core/wire/link.ts';
+import { decodeError, encodeError } from '../../core/wire/link-payload.ts';
+import { SLAB_BYTES, Slab, isCompleteSlab } from '../../core/wire/record.ts';
 import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 const PROTOCOL_VERSION = 1;

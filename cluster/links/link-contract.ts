@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { LINK_QUEUE_BYTES_MAX, LINK_WINDOW_BYTES, type Link } from '../../core/link.ts';
+import { LINK_QUEUE_BYTES_MAX, LINK_WINDOW_BYTES, type Link } from '../../core/wire/link.ts';
 import {
   RECORD,
   SLAB_BYTES,
@@ -11,7 +11,7 @@ import {
   forEachRecord,
   payloadAt,
   requestAt,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 interface LinkPair {

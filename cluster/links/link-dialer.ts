@@ -7,7 +7,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
+import type { Link } from '../../core/wire/link.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 import { DIRECT, type Route } from './link-router.ts';

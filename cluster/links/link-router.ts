@@ -5,8 +5,8 @@
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Link } from '../../core/wire/link.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 /** The `via` of a route without a relay. Node IDs start at 1. */
 export const DIRECT = 0;

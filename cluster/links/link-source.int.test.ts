@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { RECORD, SlabWriter, forEachRecord, kindAt } from '../../core/record.ts';
-import type { Link } from '../../core/link.ts';
+import { RECORD, SlabWriter, forEachRecord, kindAt } from '../../core/wire/record.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { createLinkSource } from './link-source.ts';
 import { MessagePortLink } from './message-port-link.ts';
 

@@ -3,7 +3,7 @@
  * fails because one side stalled and its queue overflowed, a new Link is created and one end is handed to the store.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import type { Link } from '../../core/link.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { MessagePortLink } from './message-port-link.ts';
 
 /** `attach` passes one end of the channel to the store. Data sent in the meantime is queued in the channel. */

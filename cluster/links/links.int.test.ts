@@ -3,8 +3,8 @@ import { connect, createServer, type ConnectionOptions, type Server as TlsServer
 import { MessageChannel } from 'node:worker_threads';
 import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
-import { RECORD, SlabWriter, type Slab } from '../../core/record.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { RECORD, SlabWriter, type Slab } from '../../core/wire/record.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { THREAD_LOOP } from '../../server/threads/thread-loop.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';

@@ -1,8 +1,8 @@
 /** The client that the main thread uses to talk to the stores on all nodes. It has its own Links. */
 import type { MessagePort } from 'node:worker_threads';
-import type { Link } from '../../core/link.ts';
-import type { Logger } from '../../core/observe.ts';
-import { RECORD, idAt, positionAt, shardAt } from '../../core/record.ts';
+import type { Link } from '../../core/wire/link.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import { RECORD, idAt, positionAt, shardAt } from '../../core/wire/record.ts';
 import { Stores } from '../../api/store-client/stores.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import { createLinkSource } from '../links/link-source.ts';

@@ -6,9 +6,9 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { LinkEvents } from '../../core/link.ts';
-import { decodeError, encodeError } from '../../core/link-payload.ts';
-import { SLAB_BYTES, Slab } from '../../core/record.ts';
+import type { LinkEvents } from '../../core/wire/link.ts';
+import { decodeError, encodeError } from '../../core/wire/link-payload.ts';
+import { SLAB_BYTES, Slab } from '../../core/wire/record.ts';
 import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 type PortMessage = ArrayBuffer | ArrayBuffer[] | number | Uint8Array | null;

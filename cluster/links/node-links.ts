@@ -16,10 +16,10 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { tryParseJson } from '../../core/bytes.ts';
-import type { UserHint } from '../../core/user-hint.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { addMethods, type CallHandler } from './admin-wire.ts';

@@ -11,7 +11,7 @@ import {
   type ServerUnaryCall,
   type sendUnaryData,
 } from '@grpc/grpc-js';
-import type { UserHint } from '../../core/user-hint.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
 import { isUnknownMethod } from './admin-wire.ts';
 
 export type Notice =

@@ -2,8 +2,8 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Run } from './known-runs.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import type { MetricSample } from '../../core/observe.ts';
-import type { UserHint } from '../../core/user-hint.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
 import type { NatsAccess } from './nats/nats-access.ts';
 import type { Introduction, NodeLane } from './node-links.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { MessageChannel } from 'node:worker_threads';
 import { after, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { createRpcClient, serveCalls } from './rpc.ts';
 
 interface Adder {

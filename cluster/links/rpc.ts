@@ -5,8 +5,8 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import { decodeError, encodeError } from '../../core/link-payload.ts';
-import type { Logger } from '../../core/observe.ts';
+import { decodeError, encodeError } from '../../core/wire/link-payload.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 const PENDING_MAX = 4096;
 const DEADLINE_MS = 30_000;

@@ -6,7 +6,7 @@
  *   checkpoints.json  {own: [[run name, checkpoint]], cluster, peers: {number: [run name, checkpoint]}}
  */
 import { join } from 'node:path';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { writeFileAtomicAsync } from '../../platform/system/atomic-write.ts';
 import { readJson } from './known-runs.ts';
 

@@ -6,8 +6,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { invariant } from '../../core/invariant.ts';
-import type { Link } from '../../core/link.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { LinkDialer } from './link-dialer.ts';

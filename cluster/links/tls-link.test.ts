@@ -3,8 +3,14 @@ import { duplexPair, type Duplex } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import { describe, it } from 'mocha';
-import type { Link } from '../../core/link.ts';
-import { RECORD, SlabWriter, forEachRecord, holdPayload, type Slab } from '../../core/record.ts';
+import type { Link } from '../../core/wire/link.ts';
+import {
+  RECORD,
+  SlabWriter,
+  forEachRecord,
+  holdPayload,
+  type Slab,
+} from '../../core/wire/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { challengeNode, LinkKeepalive, type NodeActivity } from './link-keepalive.ts';
 import { LinkTicker } from './link-ticker.ts';

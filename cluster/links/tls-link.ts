@@ -6,7 +6,7 @@
 import type { TLSSocket } from 'node:tls';
 import { tryParseJson } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { SLAB_BYTES, Slab } from '../../core/record.ts';
+import { SLAB_BYTES, Slab } from '../../core/wire/record.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
 import { FramedLink, encodeControl, CONTROL_BYTES } from './framed-link.ts';

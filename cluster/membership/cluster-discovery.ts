@@ -11,7 +11,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { createExclusive } from '../../storage-engine/exclusive-file.ts';
 import { CLUSTER_FILE, type Cluster } from '../../platform/data-directory/cluster.ts';
 import type { Introduction } from '../links/node-links.ts';

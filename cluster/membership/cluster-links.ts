@@ -8,9 +8,9 @@ import {
   type Transferable,
   type Worker,
 } from 'node:worker_threads';
-import type { UserHint } from '../../core/user-hint.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
-import type { Logger, MetricSample } from '../../core/observe.ts';
+import type { Logger, MetricSample } from '../../core/monitoring/observe.ts';
 import { formatIdentity, type Cluster } from '../../platform/data-directory/cluster.ts';
 import { hasRole } from '../../platform/config/config.ts';
 import type { Config } from '../../platform/config/config-table.ts';

@@ -3,7 +3,7 @@
  * each client's next node, so this node only watches whether its own excess falls and the emptier nodes fill.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { computeLoad } from '../../gateways/rest/gateway-list.ts';
 
 interface PeerLoad {

@@ -7,7 +7,7 @@
  */
 import { hex } from '../../core/bytes.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 
 export interface EpochStore {

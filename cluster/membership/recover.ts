@@ -12,7 +12,7 @@ import { hex } from '../../core/bytes.ts';
 import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { openKeyFile, type KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { LocalWal } from '../../storage-engine/wal/local-wal.ts';

@@ -9,7 +9,7 @@
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { isLaterEpoch, countLargestOtherCluster } from './cluster-discovery.ts';
 import type { Introduction } from '../links/node-links.ts';
 

@@ -4,7 +4,7 @@
  * upgrade on hold keeps advertising its pre-upgrade level.
  */
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 

@@ -1,7 +1,7 @@
 import type { Timers } from '../clock.ts';
 import type { ParleyError } from '../errors.ts';
-import type { Link, LinkEvents } from '../link.ts';
-import { Slab } from '../record.ts';
+import type { Link, LinkEvents } from '../wire/link.ts';
+import { Slab } from '../wire/record.ts';
 
 /** One end of a Link within a single thread. Data arrives in order, in a later event loop iteration. */
 export class MemoryLink implements Link {

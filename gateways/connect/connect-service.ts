@@ -20,7 +20,7 @@ import type {
 import type { Timers } from '../../core/clock.ts';
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { getCodec } from '../../proto/codec.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import {

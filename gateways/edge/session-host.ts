@@ -1,7 +1,7 @@
 /** The node's side of `broker.v1.Sessions`. It presents each session to the gateway as a socket or an HTTP request. */
 import type { MessagePort } from 'node:worker_threads';
 import type { Timers } from '../../core/clock.ts';
-import { gauge, type Metered, type MetricSample } from '../../core/observe.ts';
+import { gauge, type Metered, type MetricSample } from '../../core/monitoring/observe.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import type { Gateway } from '../live/gateway.ts';
 import type { HttpHandler } from '../http/exchange.ts';

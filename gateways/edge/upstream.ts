@@ -8,9 +8,9 @@ import {
 } from '@grpc/grpc-js';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { MIB } from '../../core/units.ts';
-import { computeBackoffMs } from '../../core/backoff.ts';
+import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
 import {
   asBuffer,
   getBatchCost,

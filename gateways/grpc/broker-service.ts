@@ -6,7 +6,7 @@ import type { EventEmitter } from 'node:events';
 import type { DescService } from '@bufbuild/protobuf';
 import type { Metadata, sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
 import { ParleyError } from '../../core/errors.ts';
-import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
+import { counter, gauge, type Metered, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { Fields } from '../../proto/codec.ts';
 import {
   BrokerService,

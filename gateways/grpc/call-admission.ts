@@ -7,7 +7,7 @@ import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Admission } from '../../api/admission/admission.ts';
 import type { TokenAccess } from '../../api/roles/authorize.ts';
-import { BUILT_IN } from '../../core/application.ts';
+import { BUILT_IN } from '../../core/rules/application.ts';
 import { getRule } from '../../api/codecs/methods.ts';
 import { invariant } from '../../core/invariant.ts';
 import {

@@ -1,7 +1,7 @@
 /** Logs and counts the internal errors of gRPC calls, as the HTTP router does for its requests. */
 import { channel } from 'node:diagnostics_channel';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
-import { counter, type Logger, type Metered } from '../../core/observe.ts';
+import { counter, type Logger, type Metered } from '../../core/monitoring/observe.ts';
 
 /** Errors are encoded in many places that have neither a log nor metrics. */
 const INTERNAL_ERRORS = channel('parley.grpc.internal-error');

@@ -24,7 +24,7 @@ import type { BackendAccess, SendNames } from '../../api/runtime/backend-access.
 import { onDraining } from './open-streams.ts';
 import { getPublishCost, type PublishResult } from './publish-codec.ts';
 import { buildCommand, type PublishDependencies } from '../../api/runtime/service-send.ts';
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
 import type { ApplicationWork } from '../../api/admission/application-work.ts';
 import { explainVeto } from '../../api/messages/send-checks.ts';
 import type { TokenReach } from '../../api/messages/send-paths.ts';

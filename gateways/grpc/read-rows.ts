@@ -3,11 +3,11 @@ import { setImmediate } from 'node:timers/promises';
 import { badField } from '../../api/validation/field-errors.ts';
 import type { BackendAccess, ReadTarget } from '../../api/runtime/backend-access.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
-import { listMessageUsers } from '../../core/message-users.ts';
-import { QUERY } from '../../core/query.ts';
+import { listMessageUsers } from '../../core/rules/message-users.ts';
+import { QUERY } from '../../core/wire/query.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import type { ReadResponse } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import {
@@ -19,7 +19,7 @@ import { toRejection } from './grpc-calls.ts';
 import type { ApplicationWork } from '../../api/admission/application-work.ts';
 import { computeResponseCost } from '../../api/admission/work-budget.ts';
 import { countDecodedElements } from '../../api/codecs/decode-request.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { CursorSchema, RowSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 
 /** The rows stay encoded, because the response has the same encoding. */

@@ -1,6 +1,6 @@
 /** Limits the memory of the request bodies that a gateway thread buffers. One address can use half of it. */
 import { ParleyError } from '../../core/errors.ts';
-import { SharedCapacity } from '../../core/shared-capacity.ts';
+import { SharedCapacity } from '../../core/concurrency/shared-capacity.ts';
 import { KIB, MIB } from '../../core/units.ts';
 import type { HttpExchange, HttpRequest } from './exchange.ts';
 

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { createNodeCertificates } from '../../cluster/links/node-certificates.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { ListeningFixture } from '../testing/listening-fixture.ts';

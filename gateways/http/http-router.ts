@@ -5,7 +5,12 @@
 import type { Clock } from '../../core/clock.ts';
 import { toParleyError, type Reason } from '../../core/errors.ts';
 import { newId } from '../../core/ids.ts';
-import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
+import {
+  counter,
+  type Logger,
+  type Metered,
+  type MetricSample,
+} from '../../core/monitoring/observe.ts';
 import type { ClientAddresses } from '../../core/client-addresses.ts';
 import type { Origins } from './origins.ts';
 import { startSpan, endSpanAfter } from './spans.ts';

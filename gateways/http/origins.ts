@@ -4,7 +4,7 @@
  * fix it.
  */
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 interface OriginsOptions {
   /** The origins that the operator allows in addition to the server's own. */

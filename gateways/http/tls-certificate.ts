@@ -6,7 +6,12 @@ import { readFileSync } from 'node:fs';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { getErrorCode, toErrorMessage, ParleyError } from '../../core/errors.ts';
-import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
+import {
+  gauge,
+  type Logger,
+  type Metered,
+  type MetricSample,
+} from '../../core/monitoring/observe.ts';
 import { decodeTextFile } from '../../core/decode-text.ts';
 
 export interface CertificateFiles {

@@ -16,7 +16,7 @@
 import type { Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { getSlot } from '../../core/ids.ts';
-import { ARRIVALS_PER_MS, type Arrival } from '../../core/link-payload.ts';
+import { ARRIVALS_PER_MS, type Arrival } from '../../core/wire/link-payload.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ArrivalsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Connection } from './connection.ts';

@@ -1,6 +1,6 @@
 /** Asks some of a gateway's clients to reconnect, one at a time, so that a load balancer can spread them over the nodes. */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
-import { counter, type MetricSample } from '../../core/observe.ts';
+import { counter, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { ConnectionSet } from './connection-set.ts';
 
 interface ConnectionMoverOptions {

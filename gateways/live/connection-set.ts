@@ -1,5 +1,5 @@
 /** A gateway's open connections, which also count toward the total of its node. */
-import type { SharedTable } from '../../core/shared-table.ts';
+import type { SharedTable } from '../../core/collections/shared-table.ts';
 import type { Connection } from './connection.ts';
 
 const KEY = 'connections';

@@ -3,7 +3,7 @@
  * loop iteration. It decodes client input, performs the protocol's effects, and batches output.
  */
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import type { Arrival } from '../../core/link-payload.ts';
+import type { Arrival } from '../../core/wire/link-payload.ts';
 import {
   ANONYMOUS_SMALL_BYTES,
   computeRequestCost,

@@ -9,8 +9,8 @@ import {
   decodeArrival,
   decodeReceipts,
   type Arrival,
-} from '../../core/link-payload.ts';
-import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
+} from '../../core/wire/link-payload.ts';
+import { counter, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
 import {
   extraAt,
   flagsAt,
@@ -23,10 +23,10 @@ import {
   shardAt,
   type RecordKind,
   type Slab,
-} from '../../core/record.ts';
-import { CONVERSATION_FLAG, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
-import { ROW_FLAG, RowView } from '../../core/row.ts';
-import { decodeTypingSignal } from '../../core/typing-signal.ts';
+} from '../../core/wire/record.ts';
+import { CONVERSATION_FLAG, ROW_RECORD_FLAG } from '../../core/wire/record-flags.ts';
+import { ROW_FLAG, RowView } from '../../core/commands/row.ts';
+import { decodeTypingSignal } from '../../core/wire/typing-signal.ts';
 import { DELIVERY_HOLD_MS } from '../../api/validation/limits.ts';
 import type { Connection } from './connection.ts';
 import type { Feed } from '../../api/store-client/feed.ts';

@@ -4,7 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { newRawId } from '../../core/ids.ts';
 import { Feed } from '../../api/store-client/feed.ts';
 import { KnownUsers } from '../../api/runtime/known-users.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { Origins } from '../http/origins.ts';
 import { RateLimiter } from '../../api/admission/request-rate.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';

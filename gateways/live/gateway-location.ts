@@ -5,7 +5,7 @@
  */
 import type { Random } from '../../core/clock.ts';
 import { decodeId, encodeId, newRawId } from '../../core/ids.ts';
-import { BYTE_NODE_ID_MAX } from '../../core/node-ids.ts';
+import { BYTE_NODE_ID_MAX } from '../../core/wire/node-ids.ts';
 
 export interface GatewayLocation {
   /** The node number, from 1 to 65,535, or 0 if requests are never forwarded by other gateways. */

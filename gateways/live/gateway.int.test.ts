@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
-import { QUERY } from '../../core/query.ts';
+import { QUERY } from '../../core/wire/query.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { getCodec } from '../../proto/codec.ts';

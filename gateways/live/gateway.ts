@@ -8,22 +8,22 @@
  */
 import { getElectionTimeoutMs } from '../../core/election-timeout.ts';
 import { hex } from '../../core/bytes.ts';
-import { decodeHint, type UserHint } from '../../core/user-hint.ts';
+import { decodeHint, type UserHint } from '../../core/wire/user-hint.ts';
 import type { Clock, Random, Timers } from '../../core/clock.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
-import { IDLE_PERIOD_MS, IdleTimer } from '../../core/idle-timer.ts';
+import { IDLE_PERIOD_MS, IdleTimer } from '../../core/concurrency/idle-timer.ts';
 import { newRawId, parseId, splitRawIds } from '../../core/ids.ts';
-import type { Link } from '../../core/link.ts';
-import { encodeConnections, type LiveConnection } from '../../core/live-connection.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { encodeConnections, type LiveConnection } from '../../core/wire/live-connection.ts';
 import {
   counter,
   gauge,
   type Logger,
   type Metered,
   type MetricSample,
-} from '../../core/observe.ts';
-import { hashPayload } from '../../core/payload-hash.ts';
-import { getInitialPolicy, type PolicyLookup } from '../../core/permissions.ts';
+} from '../../core/monitoring/observe.ts';
+import { hashPayload } from '../../core/commands/payload-hash.ts';
+import { getInitialPolicy, type PolicyLookup } from '../../core/rules/permissions.ts';
 import { REASONS } from '../../core/portable/reasons.ts';
 import { admitFrame } from '../../api/admission/admit-frame.ts';
 import type { NodeActivity } from '../../api/admission/node-activity.ts';
@@ -84,7 +84,7 @@ import { TimingWheel } from './timing-wheel.ts';
 import { WriteDelay } from './write-delay.ts';
 import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { getCallerApplication } from '../../api/roles/confinement.ts';
-import { getApplication, type ApplicationId } from '../../core/application.ts';
+import { getApplication, type ApplicationId } from '../../core/rules/application.ts';
 
 interface GatewayOptions {
   /** One function per store, which creates a Link to that store. If the function throws, it is retried later. */

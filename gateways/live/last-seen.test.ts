@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { LastSeen, SEEN_BATCH_MS } from './last-seen.ts';
 import type { LastSeenUpdate } from '../../api/routines/ports.ts';

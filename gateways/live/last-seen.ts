@@ -6,9 +6,9 @@
  * Limitation: a process that is killed does not report that its connections ended. A process that shuts down cleanly reports
  * this in `flush`.
  */
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { IdentityPort, LastSeenUpdate } from '../../api/routines/ports.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 

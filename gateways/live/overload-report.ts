@@ -1,7 +1,7 @@
 /** Explains to clients and to the operator why a node or an edge rejects connections. */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 const CAUSES = {
   setting: {

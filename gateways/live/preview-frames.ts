@@ -1,7 +1,7 @@
 /** One update of a live preview. Connections that hold the same earlier text share one comparison and one frame. */
 import { text } from '../../core/bytes.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import type { PreviewSignal } from '../../core/typing-signal.ts';
+import type { PreviewSignal } from '../../core/wire/typing-signal.ts';
 import type { PreviewText, PreviewUpdate, Typist } from './protocol/typing.ts';
 import { encodeFrame, type Format } from './wire.ts';
 

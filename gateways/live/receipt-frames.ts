@@ -1,6 +1,6 @@
 /** Converts receipts to the format that clients receive. */
 import { encodeId } from '../../core/ids.ts';
-import type { ReceiptsPayload } from '../../core/link-payload.ts';
+import type { ReceiptsPayload } from '../../core/wire/link-payload.ts';
 import type { ServerFrame } from '../../api/methods/contract.ts';
 
 export function toReceiptsFrame(conversationId: string, receipts: ReceiptsPayload): ServerFrame {

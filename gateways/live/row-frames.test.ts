@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { BODY_KIND, encodeRow, ROW_FLAG, RowView, type BodyKind } from '../../core/row.ts';
+import { BODY_KIND, encodeRow, ROW_FLAG, RowView, type BodyKind } from '../../core/commands/row.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -4,7 +4,7 @@
  */
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, revealsDevice, type RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, revealsDevice, type RowView } from '../../core/commands/row.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -4,7 +4,7 @@
  * they send an ordinary request to the same path to find out what went wrong.
  */
 import type { Clock } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { HttpExchange, HttpRequest, HttpResponse, HttpService } from '../http/exchange.ts';
 import { isHandshake } from '../http/http-router.ts';
 import { HttpError } from '../http/http-error.ts';

@@ -1,6 +1,6 @@
 /** Generates the OpenAPI 3.1 document from the descriptors, routes and field rules that serve the API. */
 import { ScalarType, type DescField, type DescMethod } from '@bufbuild/protobuf';
-import { DEVICE_FIELDS, USER_FIELDS } from '../../core/field-limits.ts';
+import { DEVICE_FIELDS, USER_FIELDS } from '../../core/rules/field-limits.ts';
 import {
   ErrorSchema,
   LimitsSchema,

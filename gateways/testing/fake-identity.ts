@@ -1,5 +1,5 @@
 /** Test helper: an identity service whose users do not need passwords. */
-import type { AccountState } from '../../core/account-state.ts';
+import type { AccountState } from '../../core/rules/account-state.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId, newRawId } from '../../core/ids.ts';

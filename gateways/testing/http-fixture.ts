@@ -1,5 +1,5 @@
 /** Test helper: the HTTP router on top of a running gateway. Requests are passed in directly, without listening on a port. */
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { ConnectService } from '../connect/connect-service.ts';
 import type { Admission } from '../../api/admission/admission.ts';

@@ -6,7 +6,7 @@ import type { Store } from '../../broker/runtime/store.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 
 export const STORE_SHARDS = 4;

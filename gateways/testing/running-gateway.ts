@@ -1,6 +1,6 @@
 /** Test helper: a gateway backed by the in-memory store and a minimal account service. */
 import type { Clock } from '../../core/clock.ts';
-import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
+import { NOOP_LOGGER, type Logger } from '../../core/monitoring/observe.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import { Gateway } from '../live/gateway.ts';
 import { FEATURES } from '../../api/methods/features.ts';

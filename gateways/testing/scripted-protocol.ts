@@ -5,7 +5,7 @@
 import { FEATURES } from '../../api/methods/features.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { getInitialPolicy } from '../../core/permissions.ts';
+import { getInitialPolicy } from '../../core/rules/permissions.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -1,10 +1,10 @@
 /** Test helper: a gateway's Link to the in-memory store, which can be silenced or disconnected. */
-import { COMMAND_KIND, NO_ID, type SystemCommand } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID, type SystemCommand } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { groupConversationRaw, newRawId } from '../../core/ids.ts';
-import type { Link } from '../../core/link.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import type { Link } from '../../core/wire/link.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { Stores } from '../../api/store-client/stores.ts';

@@ -1,5 +1,5 @@
 /** Test helper: all transports of the live protocol on a single gateway. */
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { HttpPort } from '../http/http-port.ts';
 import { HttpRouter } from '../http/http-router.ts';

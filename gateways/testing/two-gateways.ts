@@ -1,5 +1,5 @@
 /** Test helper: a second gateway that receives requests from the first gateway's clients. */
-import type { Link } from '../../core/link.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { ForwardedHandler } from '../live/sessions/forwarded-handler.ts';

@@ -1,10 +1,10 @@
 /** The typed client through which services query the broker and propose commands. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError, ignoreReason } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
-import { LOGGED_ALL_ROWS, QUERY, type QueryMethod } from '../../core/query.ts';
+import { LOGGED_ALL_ROWS, QUERY, type QueryMethod } from '../../core/wire/query.ts';
 import { countShards, listShardBatches, type ShardCount } from '../../core/shard-count.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';

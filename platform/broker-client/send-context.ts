@@ -1,6 +1,6 @@
 /** The dependencies that the main thread needs to send on behalf of users. */
 import { newRawId } from '../../core/ids.ts';
-import { hashPayload } from '../../core/payload-hash.ts';
+import { hashPayload } from '../../core/commands/payload-hash.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import { encodeContent } from '../../api/codecs/request-codecs.ts';
 import type { Cluster } from '../data-directory/cluster.ts';

@@ -52,7 +52,7 @@ import { SNAPSHOT_LIMITS } from '../../broker/runtime/snapshots/contract.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
 import { isKafkaUrl } from '../outbound/kafka-url.ts';
 import { isSearchUrl } from '../outbound/search-url.ts';
-import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../core/rules/channel-rules.ts';
 import {
   parseDomainRule,
   parseHostRule,

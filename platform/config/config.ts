@@ -5,7 +5,7 @@
  */
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { NODE_ID_MAX } from '../../core/node-ids.ts';
+import { NODE_ID_MAX } from '../../core/wire/node-ids.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { parseHostUrls, parseStandbyUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';

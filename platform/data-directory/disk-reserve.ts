@@ -2,7 +2,7 @@
 import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { toDiskSpace } from '../../core/disk-space.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { RESERVE } from '../../storage-engine/wal/segment-files.ts';
 import { findOwnerPid } from './data-directory.ts';
 

@@ -1,5 +1,5 @@
 /** Opens the Cassandra table at PARLEY_HISTORY_URL. The driver is loaded on demand. */
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { CassandraTable } from '../../storage-engine/archive/cassandra-table.ts';

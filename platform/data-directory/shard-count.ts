@@ -1,7 +1,7 @@
 /** Keeps the shard count in the cluster file up to date. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { writeFileAtomic } from '../system/atomic-write.ts';
 import { type Cluster, CLUSTER_FILE } from './cluster.ts';
 

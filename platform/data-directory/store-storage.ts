@@ -1,7 +1,7 @@
 /** Opens the files of one store. Used by the store thread and by `parley recover`. */
 import type { StoreStorage } from '../../broker/runtime/store-options.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { WalRecovery } from '../../storage-engine/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { KeyRing, type DataKey } from '../../storage-engine/key-ring.ts';

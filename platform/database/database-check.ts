@@ -1,6 +1,6 @@
 /** Tests an external accounts database for `parley doctor`, without changing it. */
 import { randomUUID } from 'node:crypto';
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { READ_ONLY } from '../../core/postgres-hosts.ts';
 import { diagnoseDatabaseError, diagnoseSqlState } from './database-errors.ts';

@@ -1,5 +1,9 @@
 /** Converts errors from PostgreSQL, connection poolers and the client library, and explains their causes. */
-import { diagnoseNetworkError, diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
+import {
+  diagnoseNetworkError,
+  diagnoseTimeout,
+  type Diagnosis,
+} from '../../core/monitoring/diagnosis.ts';
 import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 
 const URL_SETTING = 'PARLEY_POSTGRES_URL';

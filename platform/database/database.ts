@@ -9,7 +9,7 @@ import { getErrorCode, ParleyError, retryError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
 import type { DatabaseTarget } from './database-target.ts';
 import { FailoverPool } from './failover-pool.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 import { getWorkContext } from '../system/work-context.ts';
 import { listWrittenTables, publishWrites } from './write-channel.ts';

@@ -5,7 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import pg from 'pg';
-import { causeChain } from '../../core/diagnosis.ts';
+import { causeChain } from '../../core/monitoring/diagnosis.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { READ_ONLY, requireWritable } from '../../core/postgres-hosts.ts';
 import { DatabaseServer } from './database-server.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Row } from './database.ts';
-import type { TimePosition } from '../../core/time-pages.ts';
+import type { TimePosition } from '../../core/paging/time-pages.ts';
 
 export function toUuid(prefix: IdPrefix, id: string): string {
   const raw = decodeId(prefix, id);

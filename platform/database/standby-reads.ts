@@ -4,9 +4,15 @@
  * lag (docs/decisions/0122-standby-reads-wait-for-replay.md).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { ParleyError, retryError, toParleyError } from '../../core/errors.ts';
-import { counter, gauge, NOOP_LOGGER, type Logger, type MetricSample } from '../../core/observe.ts';
+import {
+  counter,
+  gauge,
+  NOOP_LOGGER,
+  type Logger,
+  type MetricSample,
+} from '../../core/monitoring/observe.ts';
 import { parseStandbyUrls } from '../../core/postgres-hosts.ts';
 import { runInWorkContext } from '../system/work-context.ts';
 import { CallBatcher } from './call-batcher.ts';

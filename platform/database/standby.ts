@@ -1,5 +1,5 @@
 /** The connections to one host of PARLEY_POSTGRES_STANDBY_URL, which can be a pooler or a load balancer. */
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { getErrorCode, toParleyError } from '../../core/errors.ts';
 import { diagnoseDatabaseError } from './database-errors.ts';
 import { Database, type DatabaseSession, type Row } from './database.ts';

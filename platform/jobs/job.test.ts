@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { Job, type JobOptions, listJobMetrics, listStalls, STEP_MS_MAX } from './job.ts';
 import { QueueJob } from './queue-job.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { Database, type Row } from '../database/database.ts';
 import { readNumber, readText } from '../database/rows.ts';

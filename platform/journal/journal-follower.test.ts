@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { LeaseLostError } from '../jobs/lease.ts';
 import { HANG, STEP_MS_MAX, listStalls } from '../jobs/job.ts';

@@ -11,7 +11,7 @@
 import { msUntilNextPeriod, type Clock, type Timer, type Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, splitRawIds } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { renewWhile, LeaseLostError } from '../jobs/lease.ts';
 import { describeJobError, Job, HANG, STEP_MS_MAX, type JobKind } from '../jobs/job.ts';
 import {

@@ -3,7 +3,7 @@
  * 16 threads, so a silent name server could otherwise delay new connections to the database and to other nodes.
  */
 import type { Timers } from '../../core/clock.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 
 type Lookup = (host: string) => Promise<readonly string[]>;
 

@@ -1,5 +1,5 @@
 /** Classifies HTTP failures for the circuit breaker. An adapter first handles the responses that its service documents. */
-import { causeChain, diagnoseNetworkError } from '../../core/diagnosis.ts';
+import { causeChain, diagnoseNetworkError } from '../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { CallOutcome } from './circuit-breaker.ts';
 

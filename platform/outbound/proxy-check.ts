@@ -1,5 +1,9 @@
 /** Checks the outbound proxy for `parley doctor`, without sending a request to any destination. */
-import { diagnoseNetworkError, ProxyError, type Diagnosis } from '../../core/diagnosis.ts';
+import {
+  diagnoseNetworkError,
+  ProxyError,
+  type Diagnosis,
+} from '../../core/monitoring/diagnosis.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { findProxy, isLoginRejected, openTunnel } from './proxy.ts';
 import { getPort, parseProxyUrl, stripBrackets } from './proxy-settings.ts';

@@ -8,7 +8,7 @@ import {
   diagnoseTimeout,
   ProxyError,
   type Diagnosis,
-} from '../../core/diagnosis.ts';
+} from '../../core/monitoring/diagnosis.ts';
 import {
   isHostName,
   parseDomainRule,

@@ -4,7 +4,7 @@
  */
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { ProxyError } from '../../core/diagnosis.ts';
+import { ProxyError } from '../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { createGuardedAgents, validateUrl, type AddressRules } from './public-address.ts';
 

@@ -5,8 +5,13 @@
  */
 import { createHmac } from 'node:crypto';
 import type { Timer, Timers } from '../../core/clock.ts';
-import type { Diagnosis } from '../../core/diagnosis.ts';
-import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
+import {
+  gauge,
+  type Logger,
+  type Metered,
+  type MetricSample,
+} from '../../core/monitoring/observe.ts';
 import type { SharedCounts, SharedTotal } from '../../api/routines/ports.ts';
 import type { openRedis, RedisConnection } from './redis-connection.ts';
 import { diagnoseRedisError } from './redis-errors.ts';

@@ -4,7 +4,7 @@ import {
   diagnoseNetworkError,
   diagnoseTimeout,
   type Diagnosis,
-} from '../../core/diagnosis.ts';
+} from '../../core/monitoring/diagnosis.ts';
 
 const REPLY_CHARS_MAX = 200;
 

@@ -5,7 +5,7 @@
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Fields } from '../../proto/codec.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { SharedPresence } from '../../api/routines/ports.ts';
 import type { RedisCounts } from './redis-counts.ts';
 import { diagnoseRedisError } from './redis-errors.ts';

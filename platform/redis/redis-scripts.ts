@@ -1,6 +1,6 @@
 /** Runs batches of single-key scripts. Connects on demand, and again after any failure. Queues nothing while Redis is down. */
 import { createHash } from 'node:crypto';
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 import type { RedisConnection } from './redis-connection.ts';

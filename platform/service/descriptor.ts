@@ -1,9 +1,9 @@
 /** The declarations, dependencies and interface of a service (docs/decisions/0119-service-descriptors.md). */
 import type { Stores } from '../../api/store-client/stores.ts';
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
-import type { Logger, Metered } from '../../core/observe.ts';
+import type { Logger, Metered } from '../../core/monitoring/observe.ts';
 import type { BrokerClient } from '../broker-client/broker-client.ts';
 import type { Config } from '../config/config-table.ts';
 import type { Cluster } from '../data-directory/cluster.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import type { Config } from '../config/config-table.ts';
 import type { OwnPool, ServiceDescriptor } from './descriptor.ts';
 import { ServiceHost } from './service-host.ts';

@@ -1,7 +1,7 @@
 /** Runs a list of services on the main thread, and routes calls to them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, wrapError } from '../../core/errors.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import { Database, type StandbyReader } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';

@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import { StandbyReads } from '../../platform/database/standby-reads.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';

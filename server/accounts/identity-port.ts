@@ -2,11 +2,11 @@
  * Implements the gateways' IdentityPort by adapting the identity service to the public API types. It runs on the
  * gateway's thread. The service itself may be on another thread (cluster/links/rpc.ts).
  */
-import type { AccountState } from '../../core/account-state.ts';
+import type { AccountState } from '../../core/rules/account-state.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import { USER_FIELDS, DEVICE_FIELDS } from '../../core/field-limits.ts';
+import { USER_FIELDS, DEVICE_FIELDS } from '../../core/rules/field-limits.ts';
 import type { Plain, Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type * as types from '../../proto/gen/parley/v1/types_pb.ts';
@@ -48,13 +48,13 @@ import {
   requireCaller,
   toApiUser,
 } from '../../services/accounts/access/identity-conversions.ts';
-import type { IndexedName } from '../../core/indexed-name.ts';
+import type { IndexedName } from '../../core/rules/indexed-name.ts';
 import { NameCache } from '../../services/accounts/access/name-cache.ts';
 import { RecentUsers } from '../../services/accounts/access/recent-users.ts';
 import { Relations } from '../../services/accounts/access/relations.ts';
 import { createSignInHandlers } from '../../services/accounts/access/sign-in-port.ts';
 import type { IdentityHandlers } from '../../services/accounts/access/identity-handlers.ts';
-import { readTimePage } from '../../core/time-pages.ts';
+import { readTimePage } from '../../core/paging/time-pages.ts';
 import { getDeviceList, getSessionList } from '../../services/accounts/identity/account-lists.ts';
 import { SEARCH_MAX } from '../../services/accounts/identity/profiles.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';

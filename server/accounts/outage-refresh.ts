@@ -3,7 +3,7 @@ import { withDeadline } from '../../admin/health/deadline.ts';
 import { ANONYMOUS } from '../../api/methods/caller.ts';
 import { readDirectory } from '../../api/sync/directory.ts';
 import { parseId, SEQUENCE_MAX } from '../../core/ids.ts';
-import { getApplicationOfId } from '../../core/application.ts';
+import { getApplicationOfId } from '../../core/rules/application.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { runRoutine } from '../../platform/broker-client/routine-runner.ts';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setLogger } from '@grpc/grpc-js';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { newId } from '../../core/ids.ts';
-import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
+import { counter, gauge, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import { RequestRelay, type ClientDescription } from '../../gateways/edge/relay-request.ts';
 import { Upstream } from '../../gateways/edge/upstream.ts';

@@ -1,6 +1,6 @@
 /** Connects a node's runtime settings to their source and to the components that must be notified when they change. */
 import { invariant } from '../../core/invariant.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { AuditLog } from '../../services/accounts/audit/contract.ts';
 import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import type { Accounts } from '../accounts/accounts.ts';

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
 import { getVersion, type LiveSettings } from '../../admin/live-settings.ts';

@@ -4,7 +4,7 @@
  */
 import { withDeadline } from '../../admin/health/deadline.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
-import { gauge, type Logger, type MetricSample } from '../../core/observe.ts';
+import { gauge, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { Dependency } from '../../platform/system/dependency-state.ts';
 
 export interface DependencyStatus {

@@ -3,7 +3,7 @@
  * are synchronous, so the line that explains a crash is not lost.
  */
 import { pino } from 'pino';
-import type { LogFields, Logger } from '../../core/observe.ts';
+import type { LogFields, Logger } from '../../core/monitoring/observe.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 
 export type LogLevel = Config['logLevel'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Histogram } from '../../core/histogram.ts';
-import { counter, gauge } from '../../core/observe.ts';
+import { Histogram } from '../../core/monitoring/histogram.ts';
+import { counter, gauge } from '../../core/monitoring/observe.ts';
 import { MetricsPage, formatSamples } from './metrics.ts';
 
 describe('the metrics page', () => {

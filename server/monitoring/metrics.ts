@@ -1,6 +1,6 @@
 /** Serves `/metrics`, which reports the metrics from the components on every thread in Prometheus format. */
 import { Gauge, Counter, Registry, collectDefaultMetrics } from '@prometheus-io/client';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import { sampleThreadTime } from './thread-time.ts';
 
 const DEADLINE_MS = 1000;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import type { Agent } from 'node:http';
 import { diag, DiagLogLevel, trace } from '@opentelemetry/api';
 import type * as Sdk from '@opentelemetry/sdk-trace';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { readProgramVersion } from '../../platform/system/version.ts';
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
 import { decodeTextFile } from '../../core/decode-text.ts';

@@ -1,5 +1,5 @@
 /** Measures thread utilization. A thread can be saturated even when the machine has CPU to spare. */
-import { counter, type MetricSample } from '../../core/observe.ts';
+import { counter, type MetricSample } from '../../core/monitoring/observe.ts';
 
 export const THREAD_TIME = 'parley_thread_cpu_seconds_total';
 

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
 import type { OpenAdministration } from '../accounts/accounts.ts';
 import {

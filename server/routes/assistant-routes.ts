@@ -1,6 +1,6 @@
 /** The assistant's HTTP routes. The rest of the module loads on first use. */
 import { ParleyError } from '../../core/errors.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import { isBot } from '../../api/roles/bots.ts';
 import { featureDisabled } from '../../api/methods/features.ts';
 import { isGuest } from '../../api/roles/guests.ts';

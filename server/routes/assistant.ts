@@ -1,7 +1,7 @@
 /** Validates, limits and runs the requests of authenticated users. */
 import { ParleyError } from '../../core/errors.ts';
-import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
-import { allocateTable, SharedTable } from '../../core/shared-table.ts';
+import { counter, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
+import { allocateTable, SharedTable } from '../../core/collections/shared-table.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import { badField, unknownField } from '../../api/validation/field-errors.ts';
 import { getHeader, type HttpExchange, type HttpResponse } from '../../gateways/http/exchange.ts';

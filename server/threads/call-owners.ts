@@ -1,6 +1,6 @@
 /** Attributes a gateway's calls to their callers, who then take turns at the database and the hashing threads. */
 import { isGuest } from '../../api/roles/guests.ts';
-import { BUILT_IN, getApplicationOfId } from '../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../core/rules/application.ts';
 import { runInWorkContext } from '../../platform/system/work-context.ts';
 
 interface Argument {

@@ -13,7 +13,7 @@ import { applySafetyHeaders, getHeaderRule } from '../../api/codecs/server-heade
 import { SERVER_METHODS, type ServerMethod } from '../../api/codecs/server-methods.ts';
 import type { ServerApiCall } from '../../api/routines/ports.ts';
 import { invariant } from '../../core/invariant.ts';
-import { encodeError } from '../../core/link-payload.ts';
+import { encodeError } from '../../core/wire/link-payload.ts';
 import { encodeRestRequest } from '../../gateways/rest/server-request.ts';
 import type { BodyCodec } from '../../services/backend/server-api/contract.ts';
 import { computeFingerprint } from '../../services/backend/server-api/stored-responses.ts';

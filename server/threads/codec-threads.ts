@@ -1,7 +1,7 @@
 /** The pool of codec threads. Threads start on demand and exit when idle, and an application uses one at a time. */
 import { Worker } from 'node:worker_threads';
 import { ParleyError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { BodyCodec, BodyCodecPool } from '../../services/backend/server-api/contract.ts';
 import { getWorkContext } from '../../platform/system/work-context.ts';

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { PortSockets } from '../../gateways/live/capacity.ts';

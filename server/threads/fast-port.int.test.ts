@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { runGateway, type RunningGateway } from '../../gateways/testing/running-gateway.ts';

@@ -3,7 +3,7 @@
  * proxies or clients may depend on it.
  */
 import { toErrorMessage, ParleyError } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { HttpPort, type PortTls } from '../../gateways/http/http-port.ts';
 import type { HttpHandler } from '../../gateways/http/exchange.ts';
 import { findFreePorts, WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';

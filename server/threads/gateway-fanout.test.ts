@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { describe, it } from 'mocha';
-import { counter, gauge } from '../../core/observe.ts';
+import { counter, gauge } from '../../core/monitoring/observe.ts';
 import { combineGateways, type NodeGateway } from './gateway-fanout.ts';
 import { RevocationBarrier } from './revocation-barrier.ts';
 

@@ -1,6 +1,6 @@
 /** Presents a node's gateway threads as one gateway. Every method of `GatewayCalls` needs a row here. */
 import { invariant } from '../../core/invariant.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import type { GatewayCalls } from './gateway-thread.ts';
 
 /** A forwarded session request goes to the thread that its connection ID names, so `connectGateway` has no row. */

@@ -2,15 +2,15 @@
  * The gateway thread. Serves WebSockets (on a dedicated fast port and on the HTTP port), REST and the web client. It
  * reaches the store through a Link and the accounts service through calls to the main thread.
  */
-import type { UserHint } from '../../core/user-hint.ts';
-import type { Link } from '../../core/link.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { flushCompileCache } from 'node:module';
 import { workerData, type MessagePort } from 'node:worker_threads';
 import type { Timer } from '../../core/clock.ts';
 import { parseId } from '../../core/ids.ts';
-import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { ApplicationId } from '../../core/application.ts';
-import type { ApplicationPolicy } from '../../core/permissions.ts';
+import type { Logger, MetricSample } from '../../core/monitoring/observe.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
+import type { ApplicationPolicy } from '../../core/rules/permissions.ts';
 import { NodeActivity } from '../../api/admission/node-activity.ts';
 import { openNodeLimits, type NodeLimits } from '../../api/admission/node-limits.ts';
 import { watchIsolation } from '../../gateways/live/isolation-watch.ts';

@@ -1,7 +1,7 @@
 /** Spawns a node's gateway threads and makes them listen on the same ports (docs/decisions/0086). */
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import { allocateNodeLimits } from '../../api/admission/node-limits.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { findFreePorts, HTTP_LISTENER, WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';
 import { raiseUwsHeaderLimit } from '../../gateways/websocket/uws-library.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';

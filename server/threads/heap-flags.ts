@@ -1,6 +1,6 @@
 /** V8 options that bound a node's garbage (docs/decisions/0014). */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import {
   getMarkingState,

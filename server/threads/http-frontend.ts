@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Reason } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
-import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { SharedTable } from '../../core/shared-table.ts';
+import type { Link } from '../../core/wire/link.ts';
+import type { Logger, MetricSample } from '../../core/monitoring/observe.ts';
+import type { SharedTable } from '../../core/collections/shared-table.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import { ConnectService } from '../../gateways/connect/connect-service.ts';
 import { SessionHost } from '../../gateways/edge/session-host.ts';

@@ -3,7 +3,7 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { createRpcClient } from '../../cluster/links/rpc.ts';
 import { toParleyError } from '../../core/errors.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';

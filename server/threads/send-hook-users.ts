@@ -1,7 +1,7 @@
 /** Decides in a gateway thread whose content may need a send hook, so that nobody else waits for the main thread. */
 import type { Caller } from '../../api/methods/caller.ts';
-import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
-import type { ApplicationPolicy } from '../../core/permissions.ts';
+import { BUILT_IN, getApplication, type ApplicationId } from '../../core/rules/application.ts';
+import type { ApplicationPolicy } from '../../core/rules/permissions.ts';
 
 /** The content that PARLEY_SEND_HOOK_URL receives. */
 export type ServerHookContent = 'none' | 'messages' | 'all';

@@ -1,6 +1,6 @@
 /** Starts a node's threads. If a thread fails, the process exits. */
 import { Worker, type Transferable } from 'node:worker_threads';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { watchThreadHeap } from './heap-flags.ts';
 

@@ -1,7 +1,7 @@
 /** Starts a store thread without opening the store. */
 import { mkdirSync } from 'node:fs';
 import { MessageChannel, type Transferable, type Worker } from 'node:worker_threads';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { createRpcClient, serveCalls } from '../../cluster/links/rpc.ts';
 import type { Thread } from './spawn.ts';
 import type { StoreEvents, StoreCalls, StoreThreadOptions } from './store-host.ts';

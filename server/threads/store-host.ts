@@ -9,10 +9,10 @@ import { isSplitPending } from '../../broker/runtime/split/split-progress.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Link } from '../../core/link.ts';
+import type { Link } from '../../core/wire/link.ts';
 import { resolveThreadFile, SMALL_HEAP } from '../../core/thread-file.ts';
-import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { SlowOperation } from '../../core/slow-log.ts';
+import type { Logger, MetricSample } from '../../core/monitoring/observe.ts';
+import type { SlowOperation } from '../../core/monitoring/slow-log.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import {

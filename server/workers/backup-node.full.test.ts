@@ -11,7 +11,7 @@ import { testId } from '../../broker/conversation/test-kit.ts';
 import { ANA, buildMessage } from '../../broker/runtime/testing/test-commands.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, getSlot } from '../../core/ids.ts';
-import { NOOP_LOGGER as log } from '../../core/observe.ts';
+import { NOOP_LOGGER as log } from '../../core/monitoring/observe.ts';
 import { MIB } from '../../core/units.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { BackupPeers } from '../../services/recovery/backup/backup-coordinator.ts';

@@ -3,7 +3,7 @@
  * server is stopped, as after a restore. A broker has no database, so it queries the gateways.
  */
 import type { Timers } from '../../core/clock.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 
 interface HoldWaitOptions {
   /** The nodes to query, with the likeliest first. */

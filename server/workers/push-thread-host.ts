@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { serveCalls } from '../../cluster/links/rpc.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { describeJobError, Job } from '../../platform/jobs/job.ts';
 import { LEASE_MS } from '../../platform/journal/contract.ts';

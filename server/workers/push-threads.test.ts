@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { GIB } from '../../core/units.ts';
 import { countPushThreads } from '../../platform/config/push-thread-count.ts';
 import { ConnectionCheck, PushLoad } from './push-threads.ts';

@@ -1,5 +1,5 @@
 /** Moves a node's push work between the main thread and its own threads (docs/decisions/0127-push-workers-on-threads.md). */
-import { gauge, type Logger, type MetricSample } from '../../core/observe.ts';
+import { gauge, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
 import {
   countPushThreads,
   PUSH_THREADS_FROM_RATE,

@@ -7,7 +7,7 @@ import {
   SHARD_PART,
 } from '../../broker/runtime/flush/shard-meta.ts';
 import { hex } from '../../core/bytes.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { BackupNode, BegunEpoch } from '../../services/recovery/backup/backup-node.ts';
 import { createFileNameCipher } from '../../services/media/name-encryption.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';

@@ -1,7 +1,7 @@
 /** Opens the conversations in a restored data directory without starting a server. It does not serve clients or send anything. */
 import { join } from 'node:path';
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';

@@ -1,5 +1,5 @@
 /** The components that a node passes to its services. */
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import type { AuditLog, AuditStore } from '../../services/accounts/audit/contract.ts';

@@ -4,7 +4,7 @@ import { findGroupDependents } from '../../admin/dependents/group-dependents.ts'
 import { GroupService } from '../../admin/groups.ts';
 import { QuarantineService } from '../../admin/quarantine-service.ts';
 import { MessageTrace } from '../../admin/trace/message-trace.ts';
-import type { Metered, MetricSample } from '../../core/observe.ts';
+import type { Metered, MetricSample } from '../../core/monitoring/observe.ts';
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { ServiceHost } from '../../platform/service/service-host.ts';
 import { SERVICES } from '../../services/service-list.ts';

@@ -1,7 +1,7 @@
 /** The data that the server stores about a user, for that user's own export. Conversations are exported separately. */
 import type { AuditEntry, AuditStore } from '../accounts/audit/contract.ts';
 import type { Caller, Contact, Device, Session, User } from '../accounts/identity/contract.ts';
-import { readAllTimePages } from '../../core/time-pages.ts';
+import { readAllTimePages } from '../../core/paging/time-pages.ts';
 import { getDeviceList, getSessionList } from '../accounts/identity/account-lists.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the members whose read markers can pass imported rows without passing anything that was written on this server. */
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { ignoreReason } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';

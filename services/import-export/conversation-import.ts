@@ -1,6 +1,6 @@
 /** Sends one conversation's new messages, and the changes to its stored ones, in batches. */
-import { splitIntoChunks } from '../../core/chunks.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { SkipInfo, SourceFile } from './contract.ts';
 import { OVER_LIMIT, type ConversationTally } from './conversation-tally.ts';
 import { EARLY_REPLIES_MAX, EarlyReplies } from './early-replies.ts';

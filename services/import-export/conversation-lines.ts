@@ -1,7 +1,7 @@
 /** Converts a conversation to export lines (services/import-export/native-format.ts), page by page. */
 import { text, utf8 } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
-import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/rules/conversation-owner.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { DetailsAnswer, DetailsQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';

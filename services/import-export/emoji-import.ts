@@ -1,6 +1,6 @@
 /** Sends the custom emoji of Slack and Mattermost, whose images are files in the export or links. */
 import { buffer } from 'node:stream/consumers';
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { findFile } from './archive.ts';
 import { EMOJI_BYTES_MAX, type SourceEmoji } from './contract.ts';
 import { sendItems, type ItemOptions, type PendingItem } from './item-import.ts';

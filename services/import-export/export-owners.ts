@@ -1,6 +1,6 @@
 /** Finds the application that an exported user or conversation belongs to. */
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
-import { isApplicationOwned } from '../../core/conversation-owner.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/rules/application.ts';
+import { isApplicationOwned } from '../../core/rules/conversation-owner.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DetailsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import type { MediaReader } from '../media/media.ts';
 import { openArchive } from './archive.ts';
 import { readText } from '../../platform/system/file-text.ts';

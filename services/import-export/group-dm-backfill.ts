@@ -4,14 +4,14 @@
  */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import type { Timers } from '../../core/clock.ts';
-import { commandKey } from '../../core/command.ts';
+import { commandKey } from '../../core/commands/command.ts';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
-import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/rules/group-dm.ts';
 import { encodeUuid, ID_BYTES, parseId, encodeId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -2,7 +2,7 @@
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import { proposeWithName } from '../../api/runtime/propose-with-name.ts';
 import { NAME_CODE_POINTS_MAX } from '../../api/validation/limits.ts';
-import type { CreateGroupCommand } from '../../core/command.ts';
+import type { CreateGroupCommand } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';

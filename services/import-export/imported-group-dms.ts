@@ -1,8 +1,8 @@
 /** The commands that make an imported conversation a group DM, and the signs of one that was imported as a group. */
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID, type OpenGroupDmCommand } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { deriveGroupDm, GROUP_DM_MEMBERS_MAX, isGroupDmSize } from '../../core/group-dm.ts';
+import { COMMAND_KIND, NO_ID, type OpenGroupDmCommand } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { deriveGroupDm, GROUP_DM_MEMBERS_MAX, isGroupDmSize } from '../../core/rules/group-dm.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 

@@ -1,12 +1,17 @@
 /** Creates imported groups with their settings, roles and per-member history visibility. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, commandKey, NO_ID, type CreateGroupCommand } from '../../core/command.ts';
-import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import {
+  COMMAND_KIND,
+  commandKey,
+  NO_ID,
+  type CreateGroupCommand,
+} from '../../core/commands/command.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/rules/conversation-owner.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { toParleyError } from '../../core/errors.ts';
-import { ROLE, ROLES } from '../../core/facts.ts';
+import { ROLE, ROLES } from '../../core/commands/facts.ts';
 import { decodeId, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
 import {

@@ -1,10 +1,10 @@
 /** Stores imported items through the services that own them, which apply their usual checks. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { EMPTY } from '../../core/bytes.ts';
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeId, newRawId, parseId } from '../../core/ids.ts';
 import { type Caller, resolveCaller } from '../../api/methods/caller.ts';

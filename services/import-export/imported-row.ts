@@ -1,6 +1,6 @@
 /** Validates an imported row. The server and the dry run share this code, so they reject the same rows. */
 import { fieldError } from '../../core/errors.ts';
-import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/rules/conversation-owner.ts';
 import {
   directConversationRaw,
   encodeId,
@@ -8,7 +8,7 @@ import {
   groupConversationRaw,
   parseId,
 } from '../../core/ids.ts';
-import { deriveKeyedGroup } from '../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../core/rules/system-user.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import { type Caller, resolveCaller } from '../../api/methods/caller.ts';
 import { KEEPS_GROUP_MENTIONS } from '../../api/messages/group-mentions.ts';

@@ -2,8 +2,8 @@
  * Imports parsed history into a server: first the accounts, then the conversations, several at a time. It can be killed
  * and restarted at any point, because the server deduplicates rows by ID.
  */
-import { splitIntoChunks } from '../../core/chunks.ts';
-import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import type { Fields } from '../../proto/codec.ts';
@@ -25,7 +25,7 @@ import type { KeyResolver } from './message-content.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { deriveGroupRequestId, TIME_US_MAX } from './row-names.ts';
 import { fetchMissingEmails } from './slack-emails.ts';
-import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
+import { CHANNEL_DEFAULTS } from '../../core/rules/channel-rules.ts';
 
 export interface ImporterOptions {
   readonly port: ImportPort;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, commandKind, SendView } from '../../core/command.ts';
-import { decodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, commandKind, SendView } from '../../core/commands/command.ts';
+import { decodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, groupConversationRaw, newRawId } from '../../core/ids.ts';
 import { FEATURES } from '../../api/methods/features.ts';

@@ -7,8 +7,8 @@
  */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { compareBytes, hex, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
 import {
   ParleyError,
   getReasonRule,
@@ -17,7 +17,7 @@ import {
   retryError,
 } from '../../core/errors.ts';
 import { decodeUuid, encodeId, encodeUuid, parseId } from '../../core/ids.ts';
-import { setOriginTime } from '../../core/origin-time.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';

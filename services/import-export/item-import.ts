@@ -1,5 +1,5 @@
 /** Sends the data other than history: user groups, thread follows, custom emoji, private records and scheduled items. */
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';

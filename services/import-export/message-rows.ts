@@ -1,6 +1,6 @@
 /** Converts one message into log rows. The message's parts come first, followed by any edits, pins and reactions. */
 import { hex } from '../../core/bytes.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { encodeId } from '../../core/ids.ts';
 import { messageIdRaw } from '../../core/portable/id-format.ts';
 import { EMOJI_CODE_POINTS_MAX as EMOJI_MAX } from '../../api/validation/limits.ts';

@@ -1,6 +1,6 @@
 /** Parley's own format: JSON Lines, as written by an export or by other programs (docs/reference/export-format.md). */
 import { wasSlackGroupDm } from './imported-group-dms.ts';
-import { BUILT_IN_NAME } from '../../core/application.ts';
+import { BUILT_IN_NAME } from '../../core/rules/application.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
 import type {
   ItemKind,
@@ -32,7 +32,7 @@ import {
 } from './native-fields.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import { findUnknownFields } from './unknown-fields.ts';
-import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
+import { CHANNEL_DEFAULTS } from '../../core/rules/channel-rules.ts';
 
 export const FORMAT_VERSION = 2;
 /** Starts the line types of an application that is separate from the workspace. Older versions skip unknown types. */

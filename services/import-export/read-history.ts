@@ -1,7 +1,7 @@
 /** Parses an export from any supported application into users, conversations and a spool of messages. */
 import { isDeepStrictEqual } from 'node:util';
 import { ParleyError } from '../../core/errors.ts';
-import { getRetentionMs } from '../../core/retention.ts';
+import { getRetentionMs } from '../../core/rules/retention.ts';
 import type { Archive } from './archive.ts';
 import {
   countItems,

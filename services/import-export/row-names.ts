@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto';
 import { hex, sameBytes } from '../../core/bytes.ts';
-import { isImportedName } from '../../core/origin-time.ts';
+import { isImportedName } from '../../core/commands/origin-time.ts';
 
 const TAG_BYTES = 6;
 export const SAME_TIME_MAX: number = 2 ** 11;

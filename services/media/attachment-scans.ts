@@ -5,12 +5,12 @@
 import { hash } from 'node:crypto';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { ParleyError, toErrorMessage, type Reason, retryError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
-import type { Logger } from '../../core/observe.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
 import type { ProcessPort, ProcessStep } from './processing.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import { RESCAN_MS } from './contract.ts';
 
 /** A file with the key that a message gives its readers. The key is empty if they use the stored bytes. */

@@ -6,7 +6,7 @@ import {
   diagnoseNetworkError,
   diagnoseTimeout,
   type Diagnosis,
-} from '../../core/diagnosis.ts';
+} from '../../core/monitoring/diagnosis.ts';
 import { getErrorCode } from '../../core/errors.ts';
 import { S3Store } from './adapters/s3-store.ts';
 import { writeWholeFile } from './write-file.ts';

@@ -1,7 +1,7 @@
 /** Validates and resizes custom emoji in a child process, one at a time. Users take turns. */
 import { fileURLToPath } from 'node:url';
 import { ParleyError, retryError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { runProgram } from '../../platform/system/launcher-client.ts';
 

@@ -13,7 +13,7 @@ import type { MediaTables } from './media-tables.ts';
 import { isAllowed } from './media-types.ts';
 import type { PreviewImage, FetchedPage } from './fetch-page.ts';
 import type { FileStore } from './ports.ts';
-import { SharedCapacity } from '../../core/shared-capacity.ts';
+import { SharedCapacity } from '../../core/concurrency/shared-capacity.ts';
 import { getWorkContext } from '../../platform/system/work-context.ts';
 
 interface LinkPreviewOptions {

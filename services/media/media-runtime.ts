@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import { ignoreReason } from '../../core/errors.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { AttachmentScans } from './attachment-scans.ts';
 import { DeletionScanner } from './deletion-scanner.ts';
 import { LinkPreviews } from './link-previews.ts';

@@ -18,7 +18,7 @@ import { WALK_PAGE_ROWS } from '../../platform/jobs/table-walk.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { NameEncryption } from './name-encryption.ts';
 import type { Part } from './ports.ts';
-import type { TimePosition } from '../../core/time-pages.ts';
+import type { TimePosition } from '../../core/paging/time-pages.ts';
 import type { StorageLimits } from './storage-limits.ts';
 
 export type MediaState = 'uploading' | 'processing' | 'ready' | 'failed' | 'gone';

@@ -1,6 +1,6 @@
 /** Determines a file's type, and whether a browser may display it. */
 import { fieldError } from '../../core/errors.ts';
-import { MEDIA_KINDS } from '../../core/field-limits.ts';
+import { MEDIA_KINDS } from '../../core/rules/field-limits.ts';
 
 export type MediaKind = 'image' | 'video' | 'audio' | 'file';
 

@@ -19,11 +19,11 @@ import { badField } from '../../api/validation/field-errors.ts';
 import type { Clock, Random } from '../../core/clock.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { UPLOAD_PARTS_MAX, SHA256_BYTES } from '../../core/field-limits.ts';
-import { normalizeFileName } from '../../core/file-name.ts';
+import { UPLOAD_PARTS_MAX, SHA256_BYTES } from '../../core/rules/field-limits.ts';
+import { normalizeFileName } from '../../core/rules/file-name.ts';
 import { decodeUuid, encodeUuid, newId, parseId } from '../../core/ids.ts';
 import { findLocation, isImageContent } from '../../core/portable/media/location-metadata.ts';
-import { deriveThumbnailRequestId } from '../../core/thumbnail-request-id.ts';
+import { deriveThumbnailRequestId } from '../../core/rules/thumbnail-request-id.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   CreateMediaRequest,
@@ -66,7 +66,7 @@ import {
   type Part,
 } from './ports.ts';
 import { getPieceBytesMax, type UploadPieces } from './upload-pieces.ts';
-import type { TimePosition } from '../../core/time-pages.ts';
+import type { TimePosition } from '../../core/paging/time-pages.ts';
 
 /** The methods that gateways call. IDs are strings, and owners are signed-in users. */
 export type MediaService = Omit<Media, keyof MediaReader>;

@@ -1,6 +1,6 @@
 /** Keeps an outage of the file store or the virus scanner from becoming a file's result. */
-import { computeBackoffMs } from '../../core/backoff.ts';
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { ProbedService } from '../../platform/outbound/probed-service.ts';

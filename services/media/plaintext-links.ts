@@ -8,7 +8,7 @@ import { TAG_BYTES, ENCRYPTED_CHUNK_BYTES } from '../../core/portable/media/encr
 import type { PlaintextChunk } from '../../api/routines/ports.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { decryptChunk } from './decrypt-file.ts';
 import { toServedRef } from './file-names.ts';

@@ -5,7 +5,7 @@
  */
 import type { Clock, Timers } from '../../core/clock.ts';
 import { ParleyError, toErrorMessage } from '../../core/errors.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Job } from '../../platform/jobs/job.ts';
 import { type Checkpoint, QueueJob } from '../../platform/jobs/queue-job.ts';
 import { PROCESSING_JOB } from './contract.ts';

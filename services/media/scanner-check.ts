@@ -1,7 +1,7 @@
 /** Scans a harmless sample, for `parley doctor` and to detect an outage. */
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { retryError } from '../../core/errors.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { runProgram } from '../../platform/system/launcher-client.ts';

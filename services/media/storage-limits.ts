@@ -1,8 +1,8 @@
 /** Admits new files to the storage that accounts share: the disk, the server's total and an application's total. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { GIB, KIB, MINUTE } from '../../core/units.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { DISK_FULL, type FileDisk } from './file-disk.ts';

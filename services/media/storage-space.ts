@@ -1,5 +1,5 @@
 /** Measures the space that is left for files, for `doctor` and for notices to admins. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import type { Database } from '../../platform/database/database.ts';

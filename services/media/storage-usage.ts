@@ -4,9 +4,9 @@ import {
   getApplicationOfId,
   newApplicationUser,
   type ApplicationId,
-} from '../../core/application.ts';
+} from '../../core/rules/application.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import { SYSTEM_USER, SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { SYSTEM_USER, SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readNumber, toUuid } from '../../platform/database/rows.ts';
 
@@ -32,7 +32,7 @@ const ACCOUNT: Statement = {
   isRead: true,
   isReplanned: true,
 };
-/** The IDs of a named application's users start with a0 (core/application.ts). */
+/** The IDs of a named application's users start with a0 (core/rules/application.ts). */
 const OF_BUILT_IN = `uploader_id in (select '${encodeUuid(SYSTEM_USER)}'::uuid union all
   select user_id from users where external_key is not null and user_id < 'a0000000-0000-0000-0000-000000000000')`;
 

@@ -2,7 +2,7 @@
  * A scanner that rejects the harmless samples is either unavailable or accepts only some file types. Its rejection of a file
  * counts only if it still accepts the last file that it accepted. Until then, only the rejected file waits.
  */
-import { BoundedMap } from '../../core/bounded-map.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { MediaRow } from './media-tables.ts';

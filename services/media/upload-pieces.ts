@@ -8,7 +8,7 @@ import { badField } from '../../api/validation/field-errors.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, retryError, toParleyError } from '../../core/errors.ts';
-import { FairPool } from '../../core/fair-pool.ts';
+import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { PartLink, PieceLink } from '../../proto/gen/parley/client/v1/media_pb.ts';

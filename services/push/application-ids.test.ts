@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { newApplicationUser } from '../../core/application.ts';
+import { newApplicationUser } from '../../core/rules/application.ts';
 import { encodeId } from '../../core/ids.ts';
 import { loadApplicationIds, type PushIds } from './application-ids.ts';
 import type { PushMessage, PushTarget } from './contract.ts';

@@ -1,5 +1,5 @@
 /** Adds an application's own IDs to its users' notifications, so that its app can open the right screen. */
-import { BUILT_IN, getApplicationOfId } from '../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../core/rules/application.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { IdResolver } from '../accounts/applications/id-resolver.ts';
 import type { Candidate } from './candidates.ts';

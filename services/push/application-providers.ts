@@ -1,6 +1,6 @@
 /** One thread's APNs and FCM clients for the applications that have their own credentials. */
 import { isDeepStrictEqual } from 'node:util';
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { PushCredentials } from '../accounts/applications/contract.ts';

@@ -2,9 +2,9 @@
  * Spreads the scan of a conversation's long backlog over several rounds, so that other conversations do not wait for it.
  * Only sequence numbers are kept between rounds. The last round fetches those messages again, with the current markers.
  */
-import { groupBy, splitIntoChunks } from '../../core/chunks.ts';
+import { groupBy, splitIntoChunks } from '../../core/collections/chunks.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { describeJobError } from '../../platform/jobs/job.ts';
 import type { ShardChanges } from '../../platform/journal/contract.ts';

@@ -1,8 +1,8 @@
 /** Finds the (message, device) pairs that are candidates for a push, and decides each one. */
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { decodeId, decodeUuid, encodeUuid } from '../../core/ids.ts';
-import { getSystemUser, SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { getSystemUser, SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';

@@ -1,8 +1,8 @@
 /** Push notification types, and the interfaces that the push worker depends on. */
-import type { Metered } from '../../core/observe.ts';
+import type { Metered } from '../../core/monitoring/observe.ts';
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 import type { JobKind } from '../../platform/jobs/job.ts';
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { CallOutcome } from '../../platform/outbound/circuit-breaker.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** For `doctor`: finds the applications whose own credentials fail, from the responses that all workers recorded. */
-import { getApplicationOfId } from '../../core/application.ts';
+import { getApplicationOfId } from '../../core/rules/application.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readId, readText } from '../../platform/database/rows.ts';
 import type { Application } from '../accounts/applications/contract.ts';
@@ -12,7 +12,7 @@ const HAS_TABLE: Statement = {
   text: `select 1 where to_regclass('${SCHEMA}.deliveries') is not null`,
   isRead: true,
 };
-/** The first 13 characters of a user's UUID identify the application (core/application.ts). */
+/** The first 13 characters of a user's UUID identify the application (core/rules/application.ts). */
 const LIST_FAILURES: Statement = {
   name: 'push_credential_failures',
   text: `select distinct on (left(user_id::text, 13)) user_id, what

@@ -1,5 +1,5 @@
 /** Tests an application's push credentials on a separate connection. A test never removes a device's token. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { fieldError, retryError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';

@@ -1,5 +1,5 @@
 /** Fetches the current state of the messages whose delayed pushes are due. */
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
 import { toRawId } from './candidates.ts';
 import {
   findListed,

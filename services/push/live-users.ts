@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../core/clock.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import type { LiveConnection } from '../../core/live-connection.ts';
+import type { LiveConnection } from '../../core/wire/live-connection.ts';
 import type { LiveDevice, LiveUsers } from './contract.ts';
 
 export type { LiveConnection };

@@ -1,7 +1,7 @@
 /** Queries the broker for new activity in conversations, using as many requests as needed. */
-import { BoundedMap } from '../../core/bounded-map.ts';
-import { groupBy } from '../../core/chunks.ts';
-import { NO_ID } from '../../core/command.ts';
+import { BoundedMap } from '../../core/collections/bounded-map.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';

@@ -1,5 +1,5 @@
 /** Finds the recipient of a service's notification within the token's application. */
-import type { ApplicationId } from '../../core/application.ts';
+import type { ApplicationId } from '../../core/rules/application.ts';
 import { ParleyError, fieldError } from '../../core/errors.ts';
 import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
 import {

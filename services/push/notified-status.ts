@@ -1,5 +1,5 @@
 /** Determines what has become of the messages in members' states: their displayed notifications and their extras. */
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { toRawId } from './candidates.ts';

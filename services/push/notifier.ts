@@ -4,7 +4,7 @@
  * member's waits release the journal position.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy, splitIntoChunks } from '../../core/chunks.ts';
+import { groupBy, splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import { LEASE_MS, RENEW_MS } from '../../platform/journal/contract.ts';

@@ -1,5 +1,5 @@
 /** A notice has only a conversation's newest messages. After a burst, an outage or a takeover, this checks all the others. */
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { getSenderUuid, type Candidate } from './candidates.ts';

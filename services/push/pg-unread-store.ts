@@ -1,6 +1,6 @@
 /** The UnreadStore in PostgreSQL. Workers of older versions use the same tables during an upgrade and after a rollback. */
 import type { Database, Row, Value } from '../../platform/database/database.ts';
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
 import { readText } from '../../platform/database/rows.ts';
 import { NOT_ERASED, SCHEMA } from './push-schema.ts';
 import { QUEUED, toRoundEntry, type Delivery } from './push-tables.ts';

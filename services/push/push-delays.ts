@@ -1,6 +1,6 @@
 /** Measures the time from when a message is committed until a push service accepts its notification. */
-import { Histogram } from '../../core/histogram.ts';
-import type { Metered, MetricSample } from '../../core/observe.ts';
+import { Histogram } from '../../core/monitoring/histogram.ts';
+import type { Metered, MetricSample } from '../../core/monitoring/observe.ts';
 
 const BOUNDS_S = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 600];
 

@@ -11,7 +11,7 @@ import {
   NOTIFICATION_TITLE_MAX,
   NOTIFICATION_BODY_MAX,
   NOTIFICATION_DATA_MAX,
-} from '../../core/field-limits.ts';
+} from '../../core/rules/field-limits.ts';
 import { decodeId, decodeUuid, encodeId, encodeUuid, newRawId, parseId } from '../../core/ids.ts';
 import { countCodePoints } from '../../core/portable/text/text-cleanup.ts';
 import type { Caller } from '../accounts/identity/contract.ts';

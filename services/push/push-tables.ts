@@ -2,7 +2,7 @@
  * Reads recipients, and keeps the trace and the `deliveries` table, which is the queue of notifications that failed or
  * wait for a long time. For a message and device, a row records the decisions, the attempts and when the next one is due.
  */
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { decodeUuid, SLOT_COUNT } from '../../core/ids.ts';
 import type { Database, DatabaseSession, Row, Value } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
@@ -22,7 +22,7 @@ import { readAccountSettings, type AccountSettings } from './account-settings.ts
 import type { PushKind, PushTarget } from './contract.ts';
 import { KEYS, MIGRATIONS, NOT_ERASED, SCHEMA } from './push-schema.ts';
 import { RECOVER_ROUNDS, SAVE_ROUND, TRACE_ROUNDS } from './round-tables.ts';
-import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
 
 /** The operations that the worker needs. */
 export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;

@@ -4,7 +4,7 @@
  */
 import type { Timer } from '../../core/clock.ts';
 import { SLOT_COUNT } from '../../core/ids.ts';
-import type { Metered, MetricSample } from '../../core/observe.ts';
+import type { Metered, MetricSample } from '../../core/monitoring/observe.ts';
 import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import type { WorkTrigger } from '../../platform/database/work-probe.ts';

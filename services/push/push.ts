@@ -1,7 +1,7 @@
 /** A node's push notification service: the worker that sends notifications, and the related API calls for users and services. */
 import { encodeId, encodeUuid, parseId, readMessageId, type UserId } from '../../core/ids.ts';
 import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
-import type { MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/monitoring/observe.ts';
 import type { Caller } from '../accounts/identity/contract.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
@@ -18,8 +18,8 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
-import { isSystemUser } from '../../core/system-user.ts';
+import { BUILT_IN, getApplication, type ApplicationId } from '../../core/rules/application.ts';
+import { isSystemUser } from '../../core/rules/system-user.ts';
 import { loadApplicationIds, type PushIds } from './application-ids.ts';
 import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';

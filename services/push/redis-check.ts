@@ -1,5 +1,5 @@
 /** Checks the Redis that stores unread counts, for `parley doctor`. */
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { openRedis, type RedisConnection } from '../../platform/redis/redis-connection.ts';
 import { diagnoseRedisError } from '../../platform/redis/redis-errors.ts';
 import { CHECK, KEY_PREFIX, PUSH_REDIS } from './redis-unread-scripts.ts';

@@ -4,7 +4,7 @@
  * has stayed the same for SETTLE_MS, and the user has been recounted since. No row means that Redis was never used.
  */
 import type { Clock } from '../../core/clock.ts';
-import { gauge, type MetricSample } from '../../core/observe.ts';
+import { gauge, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { Database, Row, Statement } from '../../platform/database/database.ts';
 import { RedisScripts } from '../../platform/redis/redis-scripts.ts';
 import { SCHEMA } from './push-schema.ts';

@@ -1,10 +1,10 @@
 /** A reminder is only a pointer, so its notification reads the message with the recipient's current access. */
-import { getApplication } from '../../core/application.ts';
+import { getApplication } from '../../core/rules/application.ts';
 import { sameBytes } from '../../core/bytes.ts';
-import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/rules/conversation-owner.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import { summarizeMessage } from '../../core/portable/messages/message-summary.ts';
-import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -1,5 +1,5 @@
 /** Finds the notifications to remove from devices, because their messages were read elsewhere or are no longer readable. */
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import {
   decideCandidates,

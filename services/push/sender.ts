@@ -1,6 +1,6 @@
 /** Passes notifications to their providers, with a separate concurrency limit and circuit breaker for each destination. */
 import type { Clock, Random } from '../../core/clock.ts';
-import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
+import { counter, gauge, type Metered, type MetricSample } from '../../core/monitoring/observe.ts';
 import { MINUTE } from '../../core/units.ts';
 import { CircuitBreaker } from '../../platform/outbound/circuit-breaker.ts';
 import type { PushProvider } from '../accounts/identity/contract.ts';

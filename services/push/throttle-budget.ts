@@ -2,7 +2,7 @@
  * Limits the retries that one push service answers with 429. Each device's own backoff is not enough, because ntfy bans an
  * address after too many errors in total, which stops all of its devices: https://github.com/mastodon/mastodon/issues/26078
  */
-import { BoundedSet } from '../../core/bounded-map.ts';
+import { BoundedSet } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';
 

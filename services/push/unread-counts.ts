@@ -2,7 +2,7 @@
  * Sums badges from the stored unread counts, instead of querying every shard. All of a user's conversations are counted
  * before the first badge. After that, the workers update the counts from the journal.
  */
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import {

@@ -1,5 +1,5 @@
 /** The messages that wait in memory for a member to read them. The saved position stays before them, so a crash loses none. */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { decodeUuid } from '../../core/ids.ts';
 import { getMemberKey, type Member } from './unread-store.ts';
 

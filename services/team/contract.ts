@@ -1,5 +1,5 @@
 /** The interface between the gateways and the team features that keep their state in PostgreSQL. */
-import type { UserHint } from '../../core/user-hint.ts';
+import type { UserHint } from '../../core/wire/user-hint.ts';
 import type { JobKind } from '../../platform/jobs/job.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import type { WorkspaceMethod } from '../../api/methods/method-table.ts';

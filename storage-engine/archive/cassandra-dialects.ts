@@ -1,6 +1,6 @@
 /** The two statements that differ between Apache Cassandra and ScyllaDB. Each tries Cassandra's form first. */
 import cassandra from 'cassandra-driver';
-import { causeChain } from '../../core/diagnosis.ts';
+import { causeChain } from '../../core/monitoring/diagnosis.ts';
 
 /** Queries one node. Returns undefined if the node does not respond. */
 type NodeQuery = (

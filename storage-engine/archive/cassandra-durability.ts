@@ -1,5 +1,5 @@
 /** Decides whether a write that Cassandra acknowledges at QUORUM is durable enough for brokers to delete their copies. */
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import type { CassandraTarget } from './cassandra-url.ts';
 
 export interface KeyspaceSettings {

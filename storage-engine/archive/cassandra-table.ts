@@ -4,7 +4,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import cassandra from 'cassandra-driver';
-import type { Diagnosis } from '../../core/diagnosis.ts';
+import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SegmentTable } from '../contract.ts';
 import { createUncompressedTable, readSyncMode } from './cassandra-dialects.ts';

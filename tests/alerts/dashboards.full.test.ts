@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ClusterNode } from '../harness/cluster-process.ts';
 import { toErrorMessage } from '../../core/errors.ts';
-import { DELAY_BOUNDS_S } from '../../core/histogram.ts';
-import { IDLE_PERIOD_MS } from '../../core/idle-timer.ts';
+import { DELAY_BOUNDS_S } from '../../core/monitoring/histogram.ts';
+import { IDLE_PERIOD_MS } from '../../core/concurrency/idle-timer.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import {
   EXCESS_CONNECTIONS,

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
-import { PERMISSIONS } from '../../core/permissions.ts';
+import { PERMISSIONS } from '../../core/rules/permissions.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { RestUser } from '../harness/users/rest-user.ts';

@@ -1,5 +1,5 @@
 // @group cluster
-// @covers broker/service/live-previews.ts gateways/live/preview-frames.ts api/messages/typing-calls.ts core/typing-signal.ts
+// @covers broker/service/live-previews.ts gateways/live/preview-frames.ts api/messages/typing-calls.ts core/wire/typing-signal.ts
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../harness/cluster-process.ts';

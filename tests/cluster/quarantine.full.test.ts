@@ -15,7 +15,7 @@ import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 import { ClusterProcess } from '../harness/cluster-process.ts';
 import { fetchMetric } from '../harness/metrics-page.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { COMMAND_KIND } from '../../core/commands/command.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RestUser } from '../harness/users/rest-user.ts';

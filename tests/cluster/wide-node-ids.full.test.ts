@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers core/node-ids broker/placement broker/runtime/map-codec cluster/membership gateways/live/gateway-location
+// @covers core/wire/node-ids broker/placement broker/runtime/map-codec cluster/membership gateways/live/gateway-location
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';

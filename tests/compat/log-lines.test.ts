@@ -1,7 +1,7 @@
 /** Operators alert on the text of log lines, so the warnings of released versions stay. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { AUDIT_JOB } from '../../services/accounts/audit/contract.ts';

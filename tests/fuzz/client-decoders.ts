@@ -8,7 +8,7 @@ import {
 } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, newRawId } from '../../core/ids.ts';
-import { encodePageToken, decodePageToken } from '../../core/page-token.ts';
+import { encodePageToken, decodePageToken } from '../../core/paging/page-token.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import { RequestState } from '../../gateways/connect/request-state.ts';
 import type { HttpExchange } from '../../gateways/http/exchange.ts';

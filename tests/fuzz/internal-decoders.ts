@@ -4,8 +4,8 @@
  * proportion to the size of the input.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
-import { COMMAND_KIND, encodeSend } from '../../core/command.ts';
-import { decodeCommand, encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, encodeSend } from '../../core/commands/command.ts';
+import { decodeCommand, encodeCommand } from '../../core/commands/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import {
@@ -15,7 +15,7 @@ import {
   encodeAccountEvent,
   encodeError,
   encodeReceipts,
-} from '../../core/link-payload.ts';
+} from '../../core/wire/link-payload.ts';
 import {
   forEachRecord,
   payloadAt,
@@ -23,8 +23,8 @@ import {
   Slab,
   SLAB_BYTES,
   SlabWriter,
-} from '../../core/record.ts';
-import { BODY_KIND, encodeRow, RowView } from '../../core/row.ts';
+} from '../../core/wire/record.ts';
+import { BODY_KIND, encodeRow, RowView } from '../../core/commands/row.ts';
 import { decodeConfiguration, encodeConfiguration } from '../../broker/consensus/configuration.ts';
 import { decodeMessage, encodeMessage } from '../../broker/consensus/message-codec.ts';
 import { decodeOverlay, encodeOverlay, NO_OVERLAY } from '../../broker/conversation/overlay.ts';

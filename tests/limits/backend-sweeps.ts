@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { fromJson, type JsonObject, toBinary } from '@bufbuild/protobuf';
 import { getRule } from '../../api/codecs/methods.ts';
 import { CONTENT_BYTES_MAX, PAGE_MAX } from '../../api/validation/limits.ts';
-import { BACKEND_FILE_BYTES_MAX, BATCH_ITEMS_MAX } from '../../core/field-limits.ts';
+import { BACKEND_FILE_BYTES_MAX, BATCH_ITEMS_MAX } from '../../core/rules/field-limits.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';
 import {

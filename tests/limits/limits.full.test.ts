@@ -9,7 +9,7 @@ import {
   CONTENT_BYTES_MAX,
   FRAME_BYTES_MAX,
 } from '../../api/validation/limits.ts';
-import { BATCH_ITEMS_MAX } from '../../core/field-limits.ts';
+import { BATCH_ITEMS_MAX } from '../../core/rules/field-limits.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';

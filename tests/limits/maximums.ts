@@ -7,13 +7,13 @@ import { PINS_MAX } from '../../core/portable/limits.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { DEFAULT_SETTINGS } from '../../broker/conversation/shard-settings.ts';
 import { THREAD_REPLIES_MAX } from '../../broker/conversation/thread-state.ts';
-import { CUSTOM_BYTES_MAX } from '../../core/custom-data.ts';
+import { CUSTOM_BYTES_MAX } from '../../core/rules/custom-data.ts';
 import {
   BACKEND_FILE_BYTES_MAX,
   BATCH_ITEMS_MAX,
   KEY_LENGTH_MAX,
   PROFILE_TEXT_MAX,
-} from '../../core/field-limits.ts';
+} from '../../core/rules/field-limits.ts';
 import { getFieldRule } from '../../api/validation/request-rules.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { DEPTH_MAX } from '../../proto/struct.ts';

@@ -21,8 +21,8 @@ import { MARK_ROWS_AT_ONCE } from '../../broker/runtime/commands/command-loader.
 import { PAGE_BYTES_MAX, ROWS_AT_ONCE } from '../../broker/service/message-reads.ts';
 import { BATCH_CHARS_MAX } from '../../clients/sdk/dist/clients/sdk/src/connection/frame-batch.js';
 import { POOL_BYTES } from '../../core/bytes.ts';
-import { LINK_WINDOW_BYTES } from '../../core/link.ts';
-import { SLAB_BYTES } from '../../core/record.ts';
+import { LINK_WINDOW_BYTES } from '../../core/wire/link.ts';
+import { SLAB_BYTES } from '../../core/wire/record.ts';
 import { SESSION_WINDOW_BYTES } from '../../gateways/edge/multiplexer.ts';
 import { STREAM_WINDOW_BYTES, UNSENT_BYTES_MAX } from '../../gateways/grpc/stream-tuning.ts';
 import { FREE_BYTES } from '../../gateways/http/body-memory.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { StoreGuard } from '../../services/recovery/ownership/store-guard.ts';
 import { findUncopiedDatabase } from '../../admin/health/database-probes.ts';

@@ -1,7 +1,7 @@
 /** The real email scanner and sender on the world's store. The worker can crash or fail at any call to its store. */
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import type { Job } from '../../platform/jobs/job.ts';
 import type { PositionStore, ShardPosition } from '../../platform/journal/contract.ts';

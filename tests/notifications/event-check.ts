@@ -1,6 +1,6 @@
 /** Compares the `notification-events` topic with the reference model, for a consumer that starts at the first row. */
 import assert from 'node:assert/strict';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { encodeId } from '../../core/ids.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { LogSource } from '../../services/backend/events/log-source.ts';

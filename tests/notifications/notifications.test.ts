@@ -13,7 +13,7 @@ import {
 } from '../../clients/web/src/unread/counts.ts';
 import { applyPush } from '../../clients/web/src/worker/push-badge.ts';
 import { sameBytes } from '../../core/bytes.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { encodeId } from '../../core/ids.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deriveSeeds } from '../../core/testing/test-seed.ts';

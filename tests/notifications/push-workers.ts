@@ -1,9 +1,9 @@
 /** Two real push workers on virtual time. They take turns with the world's shard, and can fail at any outside call. */
 import assert from 'node:assert/strict';
 import type { QueryDescriptor } from '../../broker/service/testing/query-store.ts';
-import { NO_ID } from '../../core/command.ts';
+import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import type { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';

@@ -2,11 +2,11 @@
 import { checkContent } from '../../api/messages/content.ts';
 import { buildMarkCommand, OPEN_GROUP, testId } from '../../broker/conversation/test-kit.ts';
 import { EMPTY } from '../../core/bytes.ts';
-import { COMMAND_KIND, encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
-import { deriveGroupDm } from '../../core/group-dm.ts';
+import { COMMAND_KIND, encodeSend, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
+import { encodeCommand } from '../../core/commands/command-codec.ts';
+import { deriveGroupDm } from '../../core/rules/group-dm.ts';
 import { directConversationRaw, encodeId, groupConversationRaw } from '../../core/ids.ts';
-import { SYSTEM_USER } from '../../core/system-user.ts';
+import { SYSTEM_USER } from '../../core/rules/system-user.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { getCodec, type Fields, type Sparse } from '../../proto/codec.ts';
 import {

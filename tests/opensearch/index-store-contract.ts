@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
-import { BODY_KIND, encodeRow } from '../../core/row.ts';
+import { NO_ID } from '../../core/commands/command.ts';
+import { BODY_KIND, encodeRow } from '../../core/commands/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import { LoggedAnswerSchema, type LoggedAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';

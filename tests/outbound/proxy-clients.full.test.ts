@@ -16,8 +16,8 @@ import {
 } from 'node:tls';
 import { trace } from '@opentelemetry/api';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
-import { diagnoseNetworkError } from '../../core/diagnosis.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { diagnoseNetworkError } from '../../core/monitoring/diagnosis.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';

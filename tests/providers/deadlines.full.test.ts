@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { trace } from '@opentelemetry/api';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openRedis } from '../../platform/redis/redis-connection.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { SmtpMailer } from '../../services/accounts/identity/adapters/smtp-mailer.ts';
 import { PostfixUnderTest } from './postfix-under-test.ts';
 

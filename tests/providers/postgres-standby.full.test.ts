@@ -4,7 +4,7 @@
 /** Tests standby reads against a real primary and its streaming standbys. The tests run in order. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { buildHorizonFilter, readChangeHorizon } from '../../platform/database/change-horizon.ts';

@@ -1,6 +1,6 @@
 /** Measures the CPU time and memory of unread counts in a real Redis Cluster: `node tests/redis/bench.ts [users]`. */
 import { randomUUID } from 'node:crypto';
-import { splitIntoChunks } from '../../core/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { RedisScripts } from '../../platform/redis/redis-scripts.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { PUSH_REDIS } from '../../services/push/redis-unread-scripts.ts';

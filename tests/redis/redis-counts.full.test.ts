@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RateLimiter } from '../../api/admission/request-rate.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { createClient } from 'redis';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { RedisCounts } from '../../platform/redis/redis-counts.ts';

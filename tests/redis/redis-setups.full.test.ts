@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { afterEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { openRedis } from '../../platform/redis/redis-connection.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { Directory } from '../../broker/account/directory.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { LOGGED_REVOCATIONS_MAX } from '../../core/field-limits.ts';
+import { LOGGED_REVOCATIONS_MAX } from '../../core/rules/field-limits.ts';
 import { encodeId, newRawId, parseId, splitRawIds, type UserId } from '../../core/ids.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';

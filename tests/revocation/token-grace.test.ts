@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import { ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';

@@ -2,7 +2,7 @@
 import type { StoreReads } from '../../broker/runtime/store-reads.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { FinalLog, FinalRow } from '../checker/history.ts';

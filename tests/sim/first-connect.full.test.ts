@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { REJECTIONS } from '../../broker/runtime/commands/rejections.ts';
 import { directConversationRaw, encodeUuid, getSlot, type ReplicaId } from '../../core/ids.ts';
-import type { Slab } from '../../core/record.ts';
+import type { Slab } from '../../core/wire/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';

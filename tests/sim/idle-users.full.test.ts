@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { CHECK_INTERVAL_MS } from '../../api/validation/limits.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import type { Slab } from '../../core/record.ts';
+import type { Slab } from '../../core/wire/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';

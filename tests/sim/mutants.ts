@@ -4,8 +4,8 @@
  * retries. That behavior is valid, because the ShardLog contract allows it.
  */
 import { hex } from '../../core/bytes.ts';
-import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/command.ts';
-import { BODY_KIND } from '../../core/row.ts';
+import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/commands/command.ts';
+import { BODY_KIND } from '../../core/commands/row.ts';
 import type { ConversationView, MyView } from '../../broker/conversation/contract.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import type { RaftShardLog } from '../../broker/runtime/log/raft-shard-log.ts';

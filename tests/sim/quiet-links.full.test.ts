@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, encodeUuid, getSlot } from '../../core/ids.ts';
-import type { Slab } from '../../core/record.ts';
+import type { Slab } from '../../core/wire/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';

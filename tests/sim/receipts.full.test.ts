@@ -1,4 +1,4 @@
-// @covers core/record gateways/live/protocol/marker api/store-client/marker api/store-client/store-link
+// @covers core/wire/record gateways/live/protocol/marker api/store-client/marker api/store-client/store-link
 /** The cost and the durability of markers and receipts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
@@ -8,7 +8,7 @@ import {
   encodeUuid,
   groupConversationRaw,
 } from '../../core/ids.ts';
-import { forEachRecord, kindAt, RECORD, requestAt, type Slab } from '../../core/record.ts';
+import { forEachRecord, kindAt, RECORD, requestAt, type Slab } from '../../core/wire/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { ACK_WAIT_MS } from '../../services/push/decision.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';

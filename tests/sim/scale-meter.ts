@@ -1,6 +1,6 @@
 /** Counts the traffic on all Links, including the Link between a node's own gateway and store. */
-import { QUERY } from '../../core/query.ts';
-import { extraAt, forEachRecord, kindAt, RECORD, type Slab } from '../../core/record.ts';
+import { QUERY } from '../../core/wire/query.ts';
+import { extraAt, forEachRecord, kindAt, RECORD, type Slab } from '../../core/wire/record.ts';
 
 export interface Cost {
   records: number;

@@ -7,7 +7,7 @@ import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
 import { encodeMapCommand } from '../../broker/runtime/peers/map-replica.ts';
 import { rebalance } from '../../broker/placement/rebalance.ts';
 import { encodeId, encodeUuid, groupConversationRaw } from '../../core/ids.ts';
-import { ROUTES_FEATURE } from '../../core/record-flags.ts';
+import { ROUTES_FEATURE } from '../../core/wire/record-flags.ts';
 import {
   extraAt,
   forEachRecord,
@@ -16,7 +16,7 @@ import {
   SLAB_BYTES,
   SlabWriter,
   type Slab,
-} from '../../core/record.ts';
+} from '../../core/wire/record.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';

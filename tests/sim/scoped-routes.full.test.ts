@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, encodeUuid, getSlot } from '../../core/ids.ts';
-import { RECORD } from '../../core/record.ts';
+import { RECORD } from '../../core/wire/record.ts';
 import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';

@@ -8,7 +8,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { decodeId, directConversationRaw, type ReplicaId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
 import { hex } from '../../core/bytes.ts';
 import type { HistoryEvent } from '../checker/history.ts';
 import { AvailabilityCheck } from './availability.ts';

@@ -2,7 +2,7 @@
 import { isNewerMap, type ClusterMap } from '../../broker/placement/cluster-map.ts';
 import { decodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { FEATURES } from '../../api/methods/features.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { Gateway } from '../../gateways/live/gateway.ts';
 import { Origins } from '../../gateways/http/origins.ts';
 import type { SocketEvents } from '../../gateways/live/socket.ts';

@@ -6,8 +6,8 @@
  * while it is still being dialled, and reports a failed dial by closing.
  */
 import { ParleyError } from '../../core/errors.ts';
-import type { Link, LinkEvents } from '../../core/link.ts';
-import { forEachRecord, Slab } from '../../core/record.ts';
+import type { Link, LinkEvents } from '../../core/wire/link.ts';
+import { forEachRecord, Slab } from '../../core/wire/record.ts';
 import { LinkKeepalive } from '../../cluster/links/link-keepalive.ts';
 import type { RouteEvents } from '../../cluster/links/link-router.ts';
 import type { SimRandom } from './sim-random.ts';

@@ -3,8 +3,8 @@
  * top of them. It is assembled like server/threads/store-host.ts, but from virtual components.
  */
 import type { ReplicaId } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
-import type { Slab } from '../../core/record.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import type { Slab } from '../../core/wire/record.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';

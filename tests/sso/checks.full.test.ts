@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { describeProviderStatus } from '../../admin/provider-status.ts';
-import { NOOP_LOGGER } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import { toUuid } from '../../platform/database/rows.ts';

@@ -3,7 +3,7 @@
  * drops, they stay online for 60 s after their last frame, so that presence does not flap on a bad network. A user who
  * sends `bye` goes offline immediately.
  */
-import { alignDeadline } from '../../../core/align-deadline.ts';
+import { alignDeadline } from '../../../core/concurrency/align-deadline.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { PresenceReport } from '../../../proto/gen/parley/broker/v1/link_pb.ts';

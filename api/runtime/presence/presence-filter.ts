@@ -4,7 +4,7 @@
  * everyone else. Clients are not notified of changes that the filter hides.
  */
 import type { Timers } from '../../../core/clock.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { encodeId } from '../../../core/ids.ts';
 import type { Relationship, IdentityPort } from '../../routines/ports.ts';
 import type { VisiblePresence } from '../../methods/contract.ts';

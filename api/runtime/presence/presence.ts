@@ -10,7 +10,7 @@
  * two cannot be distinguished by the response or its timing.
  */
 import { hex } from '../../../core/bytes.ts';
-import { takeFirst } from '../../../core/chunks.ts';
+import { takeFirst } from '../../../core/collections/chunks.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getSlot } from '../../../core/ids.ts';

@@ -2,7 +2,7 @@
  * Users, indexed by ID and by deadline. Each shard has a binary min-heap of its users, and the shards form another heap.
  * A poll therefore visits only the shards and users that are due, and no user in a shard whose leader is busy or unavailable.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { getSlot } from '../../../core/ids.ts';
 
 /** Only the schedule changes these fields after `add`. */

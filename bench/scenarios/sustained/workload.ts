@@ -1,6 +1,6 @@
 /** Drives one generator's devices at fixed rates, however slowly the server responds, and counts what they observe. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alignDeadline } from '../../../core/align-deadline.ts';
+import { alignDeadline } from '../../../core/concurrency/align-deadline.ts';
 import { mapParallel, type Account } from '../../../tests/harness/users/accounts.ts';
 import {
   COMMUNITY_USERS,

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { text } from '../../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { encodeId, getSlot } from '../../../core/ids.ts';
 import { syncConversation } from '../../service/sync-reads.ts';
-import { BODY_KIND, ROW_FIXED_BYTES, RowView } from '../../../core/row.ts';
+import { BODY_KIND, ROW_FIXED_BYTES, RowView } from '../../../core/commands/row.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { buildMarkCommand, buildSendCommand, testId } from '../../conversation/test-kit.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';

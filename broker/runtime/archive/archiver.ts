@@ -6,9 +6,9 @@
  * must stay, without reading recent history.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { RowView } from '../../../core/row.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { RowView } from '../../../core/commands/row.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import { decodeBlock } from '../../../storage-engine/block.ts';
 import type { HistoryArchive, StateEntry } from '../../../storage-engine/contract.ts';
 import { blockRange, keyAfter, readBlockKey, type KeyRange } from '../../../storage-engine/keys.ts';

@@ -3,7 +3,7 @@
  * way, all replicas produce the same segments and the archive stores one copy.
  */
 import { invariant } from '../../../core/invariant.ts';
-import { RowView } from '../../../core/row.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import { decodeBlock } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockRange, readBlockKey } from '../../../storage-engine/keys.ts';

@@ -9,7 +9,7 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { redactRow } from '../../../core/row.ts';
+import { redactRow } from '../../../core/commands/row.ts';
 import { SEGMENT_KEY_BYTES } from '../../../storage-engine/contract.ts';
 
 const SEGMENT_VERSION = 1;

@@ -1,8 +1,8 @@
 /** Replaces a command whose archived rows cannot be read, where a plain rejection would affect recent messages. */
 import { utf8 } from '../../../core/bytes.ts';
-import { COMMAND_KIND, encodeSend, SEND_FLAG } from '../../../core/command.ts';
-import { decodeCommand, encodeCommand } from '../../../core/command-codec.ts';
-import type { ErrorFields } from '../../../core/link-payload.ts';
+import { COMMAND_KIND, encodeSend, SEND_FLAG } from '../../../core/commands/command.ts';
+import { decodeCommand, encodeCommand } from '../../../core/commands/command-codec.ts';
+import type { ErrorFields } from '../../../core/wire/link-payload.ts';
 import type { QueuedCommand } from './lanes.ts';
 
 type Fallback = Pick<QueuedCommand, 'command' | 'answerer'>;

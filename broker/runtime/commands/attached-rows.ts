@@ -4,8 +4,8 @@
  * Requires feature level `hardening`.
  */
 import { ByteWriter, u32At } from '../../../core/bytes.ts';
-import { COMMAND_OFFSET } from '../../../core/command.ts';
-import { ROW_AT, rowLengthAt, RowView } from '../../../core/row.ts';
+import { COMMAND_OFFSET } from '../../../core/commands/command.ts';
+import { ROW_AT, rowLengthAt, RowView } from '../../../core/commands/row.ts';
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
 
 /** Bit 0x4000 of the command's little-endian flags. */

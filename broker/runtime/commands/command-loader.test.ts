@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY } from '../../../core/bytes.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { Tasks } from '../../../core/tasks.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { Tasks } from '../../../core/concurrency/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { testId, buildMarkCommand, buildSendCommand, Shard } from '../../conversation/test-kit.ts';
 import { CommandLoader, type CommandLoaderDependencies } from './command-loader.ts';

@@ -5,9 +5,14 @@
  */
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
-import { COMMAND_KIND, commandKey, commandKind, isAccountCommand } from '../../../core/command.ts';
-import { BODY_KIND } from '../../../core/row.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import {
+  COMMAND_KIND,
+  commandKey,
+  commandKind,
+  isAccountCommand,
+} from '../../../core/commands/command.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import {
   THREAD_INDEX_TARGET,

@@ -3,7 +3,7 @@
  * state loads. It then waits for the next event loop iteration, when all ready commands are proposed together, and
  * finally for its entry to be applied.
  */
-import { commandKey, stampCommand } from '../../../core/command.ts';
+import { commandKey, stampCommand } from '../../../core/commands/command.ts';
 import type { ShardLog } from '../log/shard-log.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import { PendingResponses, type Responder, type PendingResponse } from './pending-responses.ts';

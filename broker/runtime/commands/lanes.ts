@@ -3,7 +3,7 @@
  * loading. Later commands queue behind earlier ones, which preserves arrival order per conversation, and therefore per
  * outbox.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import type { Responder } from './pending-responses.ts';
 
 /** The maximum number of waiting commands per conversation. A session has at most 32 sends in flight per conversation. */

@@ -4,7 +4,7 @@
  * another leader.
  */
 import { invariant } from '../../../core/invariant.ts';
-import type { ErrorFields } from '../../../core/link-payload.ts';
+import type { ErrorFields } from '../../../core/wire/link-payload.ts';
 
 /** The response to an applied command. This object is reused, so callbacks must read it before they return. */
 export interface CommitResponse {

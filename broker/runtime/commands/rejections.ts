@@ -3,7 +3,7 @@
  * overloaded store can reject requests cheaply.
  */
 import { ParleyError } from '../../../core/errors.ts';
-import type { ErrorFields } from '../../../core/link-payload.ts';
+import type { ErrorFields } from '../../../core/wire/link-payload.ts';
 import { ARCHIVE_MESSAGES } from '../archive/archive-error.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { DirectoryMachine } from '../../account/account-machine.ts';
 import { compareBytes } from '../../../core/bytes.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { Tasks } from '../../../core/tasks.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { Tasks } from '../../../core/concurrency/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import {
   STATE_RANGE_LIMIT_MAX,

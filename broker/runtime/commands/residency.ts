@@ -6,9 +6,9 @@
  */
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import {
   STATE_RANGE_LIMIT_MAX,
   type StateEntry,

@@ -3,10 +3,10 @@
  * rows that are waiting to be flushed. Commands over the limits are rejected before they are proposed, so that a slow
  * disk applies backpressure to senders instead of exhausting memory.
  */
-import { COMMAND_KIND, SendView, commandKind } from '../../../core/command.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { COMMAND_KIND, SendView, commandKind } from '../../../core/commands/command.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import type { RejectionKind } from './rejections.ts';
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 
 /** The memory overhead of an in-flight command, in addition to its own bytes. */
 const COMMAND_OVERHEAD_BYTES = 256;

@@ -4,7 +4,7 @@
  * rejected.
  */
 import type { Clock } from '../../../core/clock.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { SHARD_PART } from './shard-meta.ts';

@@ -2,9 +2,9 @@
  * Erases the bodies of deleted rows, keeping each row's fixed-size fields and hash. Bodies are erased from memory
  * immediately, and from the state store on the next flush, which rewrites the blocks that contain the rows.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { redactRow } from '../../../core/row.ts';
+import { redactRow } from '../../../core/commands/row.ts';
 import { decodeBlock, encodeBlock } from '../../../storage-engine/block.ts';
 import type { StateBatch, StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockKey, blockRange, erasedKey } from '../../../storage-engine/keys.ts';

@@ -4,7 +4,7 @@
  */
 import { u53At, toDataView, writeU53 } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { ROW_AT } from '../../../core/row.ts';
+import { ROW_AT } from '../../../core/commands/row.ts';
 import {
   BLOCK_ROWS_MAX,
   packBlocks,

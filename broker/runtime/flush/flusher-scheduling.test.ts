@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, Term } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { Tasks } from '../../../core/tasks.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { Tasks } from '../../../core/concurrency/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { MemoryStateStore, StateMedium } from '../../../storage-engine/memory-state-store.ts';
 import { testId } from '../../conversation/test-kit.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { Tasks } from '../../../core/tasks.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { Tasks } from '../../../core/concurrency/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { testId } from '../../conversation/test-kit.ts';

@@ -7,7 +7,7 @@
  * The flusher is the only writer to the state store. Merges, erasures and trimming run between flushes.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import type { BlockCache } from '../rows/block-cache.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { RowView } from '../../../core/row.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import { ANA, DIRECT, buildMessage } from '../testing/test-commands.ts';
 import { advanceTime, TestNode } from '../testing/test-node.ts';

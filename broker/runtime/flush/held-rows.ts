@@ -3,7 +3,7 @@
  * are removed, are accessible only to the operator, and are deleted within an hour after the hold ends.
  */
 import type { Clock } from '../../../core/clock.ts';
-import { ROW_FLAG, RowView } from '../../../core/row.ts';
+import { ROW_FLAG, RowView } from '../../../core/commands/row.ts';
 import type { StateBatch, StateStore } from '../../../storage-engine/contract.ts';
 import {
   erasedKey,

@@ -8,7 +8,7 @@ import { invariant } from '../../../core/invariant.ts';
 import { decodeBackend, encodeBackend } from '../../consensus/log-backend.ts';
 import type { Configuration, SnapshotDescriptor } from '../../consensus/message.ts';
 import type { ShardSettings } from '../../placement/shard-settings.ts';
-import { CHANNEL_MEMBERS_DEFAULT } from '../../../core/channel-rules.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../../core/rules/channel-rules.ts';
 
 export const SHARD_PART = {
   applied: 0,

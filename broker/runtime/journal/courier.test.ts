@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { commandKey } from '../../../core/command.ts';
+import { commandKey } from '../../../core/commands/command.ts';
 import { getSlot } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { testId } from '../../conversation/test-kit.ts';

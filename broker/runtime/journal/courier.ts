@@ -9,11 +9,11 @@
  */
 import { sameBytes } from '../../../core/bytes.ts';
 import type { Timer, Timers } from '../../../core/clock.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { NARROW_SHARDS_MAX, resizeIndexes } from '../../../core/shard-count.ts';
-import { TransientMap } from '../../../core/transient-map.ts';
+import { TransientMap } from '../../../core/collections/transient-map.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 import type { JournalMembership } from './journal.ts';
 

@@ -4,7 +4,7 @@
  * contains every change after the log index `floor`, so a conversation that is not listed has not changed since then.
  * For older changes, read the conversation's header.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 

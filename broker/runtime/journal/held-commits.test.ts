@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_HEADER_BYTES, COMMAND_OFFSET } from '../../../core/command.ts';
+import { COMMAND_HEADER_BYTES, COMMAND_OFFSET } from '../../../core/commands/command.ts';
 import { newRawId } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { CommitResponse, Responder } from '../commands/pending-responses.ts';

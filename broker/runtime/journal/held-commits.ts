@@ -9,7 +9,7 @@
  */
 import { hex, sameBytes } from '../../../core/bytes.ts';
 import type { Timer, Timers } from '../../../core/clock.ts';
-import { commandCaller } from '../../../core/command.ts';
+import { commandCaller } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ApplyResult } from '../../conversation/contract.ts';
 import type { CommitResponse, Responder } from '../commands/pending-responses.ts';

@@ -3,8 +3,8 @@
  * allocating an object for every conversation and register made garbage collection more expensive than the send itself.
  */
 import { ByteWriter } from '../../../core/bytes.ts';
-import { IdMap } from '../../../core/id-map.ts';
-import type { RowView } from '../../../core/row.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
+import type { RowView } from '../../../core/commands/row.ts';
 import { PackedIds } from '../rows/packed-ids.ts';
 import {
   CHANGE_BYTES,

@@ -5,7 +5,7 @@
  * than the oldest journal record has to start over.
  */
 import { compareBytes, sameBytes } from '../../../core/bytes.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { ID_BYTES, getSlot } from '../../../core/ids.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import {

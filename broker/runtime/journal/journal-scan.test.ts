@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY } from '../../../core/bytes.ts';
-import { RowView, encodeRow } from '../../../core/row.ts';
+import { RowView, encodeRow } from '../../../core/commands/row.ts';
 import { journalKey, trimmedJournalKey } from '../../../storage-engine/keys.ts';
 import { MemoryStateStore, StateMedium } from '../../../storage-engine/memory-state-store.ts';
 import { testId } from '../../conversation/test-kit.ts';

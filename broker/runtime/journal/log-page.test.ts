@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY, sameBytes } from '../../../core/bytes.ts';
-import { encodeRow, RowView } from '../../../core/row.ts';
+import { encodeRow, RowView } from '../../../core/commands/row.ts';
 import { testId } from '../../conversation/test-kit.ts';
 import { JournalBuilder } from './journal-builder.ts';
 import { decodeJournal } from './journal.ts';

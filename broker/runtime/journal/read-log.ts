@@ -1,5 +1,5 @@
 /** Reads the entries that a shard appended after a given index, first from the stored journal and then from unflushed changes. */
-import { LOGGED_WITH_START } from '../../../core/query.ts';
+import { LOGGED_WITH_START } from '../../../core/wire/query.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { journalRange } from '../../../storage-engine/keys.ts';
 import { decodeJournal } from './journal.ts';

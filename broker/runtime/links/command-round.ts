@@ -4,7 +4,7 @@
  * has since become the shard's leader, so that they are resent in their original order.
  */
 import { TRANSIENT_REASONS } from '../../../core/errors.ts';
-import type { ErrorFields } from '../../../core/link-payload.ts';
+import type { ErrorFields } from '../../../core/wire/link-payload.ts';
 import type { Responder, CommitResponse } from '../commands/pending-responses.ts';
 
 export class CommandRound implements Responder {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { LINK_QUEUE_BYTES_MAX, type Link, type LinkEvents } from '../../../core/link.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { RECORD, SlabWriter, forEachRecord, kindAt, type Slab } from '../../../core/record.ts';
+import { LINK_QUEUE_BYTES_MAX, type Link, type LinkEvents } from '../../../core/wire/link.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { RECORD, SlabWriter, forEachRecord, kindAt, type Slab } from '../../../core/wire/record.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { Routes } from '../../fanout/routes.ts';
 import type { QueryReply } from '../contract.ts';

@@ -5,10 +5,10 @@
 import { writeU53 } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import type { ParleyError } from '../../../core/errors.ts';
-import { encodeError, type ErrorFields } from '../../../core/link-payload.ts';
-import { LINK_QUEUE_BYTES_MAX, type Link } from '../../../core/link.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { advancesSyncPosition, QUERY, QUERY_HEADER_BYTES } from '../../../core/query.ts';
+import { encodeError, type ErrorFields } from '../../../core/wire/link-payload.ts';
+import { LINK_QUEUE_BYTES_MAX, type Link } from '../../../core/wire/link.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { advancesSyncPosition, QUERY, QUERY_HEADER_BYTES } from '../../../core/wire/query.ts';
 import {
   COMMIT_FLAG,
   LEADS_FEATURE,
@@ -18,7 +18,7 @@ import {
   ROUTE_BYTES,
   ROUTES_FEATURE,
   ROUTES_FLAG,
-} from '../../../core/record-flags.ts';
+} from '../../../core/wire/record-flags.ts';
 import {
   RECORD,
   SlabWriter,
@@ -33,7 +33,7 @@ import {
   requestAt,
   shardAt,
   type Slab,
-} from '../../../core/record.ts';
+} from '../../../core/wire/record.ts';
 import { Feed } from '../../fanout/feed.ts';
 import type { FeedSource, Replay } from '../../fanout/replay.ts';
 import type { Outlet, Routes } from '../../fanout/routes.ts';

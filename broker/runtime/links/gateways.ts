@@ -1,10 +1,10 @@
 /** Manages a store's Links to its gateways and notifies the gateways about its shards. */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Link } from '../../../core/link.ts';
-import { prependNodeIds } from '../../../core/node-ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { RELAY_QUERY } from '../../../core/query.ts';
-import { RECORD, type RecordHeader } from '../../../core/record.ts';
+import type { Link } from '../../../core/wire/link.ts';
+import { prependNodeIds } from '../../../core/wire/node-ids.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { RELAY_QUERY } from '../../../core/wire/query.ts';
+import { RECORD, type RecordHeader } from '../../../core/wire/record.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { retryError } from '../../../core/errors.ts';
-import type { ReceiptsPayload } from '../../../core/link-payload.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import type { ReceiptsPayload } from '../../../core/wire/link-payload.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { testId, getSequence, Shard, type SendOptions } from '../../conversation/test-kit.ts';
 import { Planner } from '../../fanout/planner.ts';

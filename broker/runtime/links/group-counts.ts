@@ -5,9 +5,9 @@
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { IdMap } from '../../../core/id-map.ts';
-import type { ReceiptCounts } from '../../../core/link-payload.ts';
-import { countsAsMessage, RowView } from '../../../core/row.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
+import type { ReceiptCounts } from '../../../core/wire/link-payload.ts';
+import { countsAsMessage, RowView } from '../../../core/commands/row.ts';
 import type { ConversationMachine, ConversationView } from '../../conversation/contract.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import type { Routes } from '../../fanout/routes.ts';

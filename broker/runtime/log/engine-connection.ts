@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { toErrorMessage, ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type {
   Durability,
   Feed,

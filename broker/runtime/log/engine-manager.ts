@@ -5,7 +5,7 @@
 import { hex } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type {
   Durability,
   LogEngine,

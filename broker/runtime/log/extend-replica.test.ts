@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_VERSION, stampCommand } from '../../../core/command.ts';
+import { COMMAND_VERSION, stampCommand } from '../../../core/commands/command.ts';
 import type { Index, Term } from '../../../core/ids.ts';
 import { RECORD_KIND, type WalRecord } from '../../../storage-engine/contract.ts';
 import type { RestoredReplica } from '../../consensus/contract.ts';

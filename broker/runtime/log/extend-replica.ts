@@ -1,6 +1,6 @@
 /** Continues a replica from a backup with the log of any later replica of its shard, up to a point in time. */
 import { readU53, toDataView } from '../../../core/bytes.ts';
-import { COMMAND_OFFSET } from '../../../core/command.ts';
+import { COMMAND_OFFSET } from '../../../core/commands/command.ts';
 import type { Index, Term } from '../../../core/ids.ts';
 import type { RecoveredShard } from '../../../storage-engine/contract.ts';
 import type { RestoredReplica } from '../../consensus/contract.ts';

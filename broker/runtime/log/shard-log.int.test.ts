@@ -1,5 +1,5 @@
 import { describe } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import type { LogEngine, StoredRecord } from '../../../storage-engine/log-engines/contract.ts';
 import { MemoryLogs } from '../../../storage-engine/log-engines/memory-log-engine.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ReplicaId, Term } from '../../../core/ids.ts';
-import { type LogFields, type Logger, NOOP_LOGGER } from '../../../core/observe.ts';
+import { type LogFields, type Logger, NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TestNode } from '../testing/test-node.ts';

@@ -3,7 +3,7 @@
  * summarized in one line. Each later change is logged on its own line.
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Transition } from '../../consensus/contract.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Records what the other stores announce once per second about themselves and about the shards that they lead. */
 import { crc32 } from 'node:zlib';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { LEADERS_FLAG } from '../../../core/record-flags.ts';
+import { LEADERS_FLAG } from '../../../core/wire/record-flags.ts';
 import type { NodeList } from '../../placement/cluster-map.ts';
 import type { ShardProgress } from '../../placement/rebalance.ts';
 

@@ -6,9 +6,9 @@
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { STATE_FLAG } from '../../../core/record-flags.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { STATE_FLAG } from '../../../core/wire/record-flags.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { getMembers } from '../../consensus/configuration.ts';

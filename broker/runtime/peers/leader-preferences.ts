@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { LEADERS_FLAG } from '../../../core/record-flags.ts';
+import { LEADERS_FLAG } from '../../../core/wire/record-flags.ts';
 
 /**
  * A drained store announces its status every second. If it has been silent for this long, it is either down or no

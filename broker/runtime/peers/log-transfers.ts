@@ -5,8 +5,8 @@
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { AppendRequest } from '../../consensus/message.ts';
 import type { StoreStorage } from '../store-options.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';

@@ -4,8 +4,8 @@
  * pass committed maps on to each other, so a store needs neither a replica of the first shard nor its leader to work.
  */
 import { EMPTY } from '../../../core/bytes.ts';
-import { decodeCommand, encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { decodeCommand, encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';

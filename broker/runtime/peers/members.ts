@@ -9,7 +9,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { LEADERS_FLAG } from '../../../core/record-flags.ts';
+import { LEADERS_FLAG } from '../../../core/wire/record-flags.ts';
 import type { ConfigurationTarget, FollowerStatus } from '../../consensus/contract.ts';
 import type { Configuration } from '../../consensus/message.ts';
 import type { ClusterMap } from '../../placement/cluster-map.ts';

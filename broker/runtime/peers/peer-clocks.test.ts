@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { PeerClocks } from './peer-clocks.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 
 export interface PeerClocksOptions {
   readonly replica: ReplicaId;

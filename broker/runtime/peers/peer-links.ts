@@ -6,10 +6,10 @@
 import { toDataView } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { ReconnectingLink } from '../../../core/reconnecting-link.ts';
-import type { Link } from '../../../core/link.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { RECORD, type RecordHeader } from '../../../core/record.ts';
+import { ReconnectingLink } from '../../../core/wire/reconnecting-link.ts';
+import type { Link } from '../../../core/wire/link.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { RECORD, type RecordHeader } from '../../../core/wire/record.ts';
 import { getAppendSize, encodeMessage, writeAppend } from '../../consensus/message-codec.ts';
 import type { Message } from '../../consensus/message.ts';
 import type { PlacementRecord } from './announcements.ts';

@@ -5,9 +5,9 @@
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { ReconnectingLink } from '../../../core/reconnecting-link.ts';
-import type { Link } from '../../../core/link.ts';
-import { PEER_RESPONSE_FLAG } from '../../../core/record-flags.ts';
+import type { ReconnectingLink } from '../../../core/wire/reconnecting-link.ts';
+import type { Link } from '../../../core/wire/link.ts';
+import { PEER_RESPONSE_FLAG } from '../../../core/wire/record-flags.ts';
 import {
   RECORD,
   SlabWriter,
@@ -17,7 +17,7 @@ import {
   requestAt,
   type RecordHeader,
   type Slab,
-} from '../../../core/record.ts';
+} from '../../../core/wire/record.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 
 /** The maximum number of in-flight requests across all other stores. */

@@ -1,9 +1,9 @@
 /** All communication between this store and the stores that hold other replicas of its shards. */
 import type { Timer } from '../../../core/clock.ts';
-import { COMMAND_KIND, commandKind } from '../../../core/command.ts';
+import { COMMAND_KIND, commandKind } from '../../../core/commands/command.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Link } from '../../../core/link.ts';
+import type { Link } from '../../../core/wire/link.ts';
 import {
   RECORD,
   countAt,
@@ -18,10 +18,10 @@ import {
   requestAt,
   shardAt,
   type Slab,
-} from '../../../core/record.ts';
-import { LEADERS_FLAG } from '../../../core/record-flags.ts';
+} from '../../../core/wire/record.ts';
+import { LEADERS_FLAG } from '../../../core/wire/record-flags.ts';
 import { decodeShardList, encodeShardList } from '../../../core/shard-count.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { ClusterMap } from '../../placement/cluster-map.ts';

@@ -6,8 +6,8 @@
  * so the mismatch is only reported.
  */
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { SPANS_FLAG } from '../../../core/record-flags.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { SPANS_FLAG } from '../../../core/wire/record-flags.ts';
 import { type AppliedSpan, decodeSpans, encodeSpans } from '../shard/applied-spans.ts';
 import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';

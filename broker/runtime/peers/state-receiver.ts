@@ -3,7 +3,7 @@
  * follows a gap, and requests the missing parts when the sender probes after a disconnect.
  */
 import { sameBytes } from '../../../core/bytes.ts';
-import { STATE_FLAG } from '../../../core/record-flags.ts';
+import { STATE_FLAG } from '../../../core/wire/record-flags.ts';
 import type { StagedMeta } from '../flush/shard-meta.ts';
 import { checkPart } from './state-parts.ts';
 import { CAN_RESUME, type PeerStateRecord } from './state-sender.ts';

@@ -7,7 +7,7 @@ import { EMPTY } from '../../../core/bytes.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { STATE_FLAG } from '../../../core/record-flags.ts';
+import { STATE_FLAG } from '../../../core/wire/record-flags.ts';
 import type { StateEntry, StateView } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { SHARD_PART } from '../flush/shard-meta.ts';

@@ -6,7 +6,7 @@
  */
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { STATE_FLAG } from '../../../core/record-flags.ts';
+import { STATE_FLAG } from '../../../core/wire/record-flags.ts';
 import type { StateView } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { decodeApplied, getModulus, SHARD_PART } from '../flush/shard-meta.ts';

@@ -7,13 +7,13 @@ import {
   commandKind,
   isAccountCommand,
   QUARANTINE_ACTION,
-} from '../../../core/command.ts';
-import { isSystemUser } from '../../../core/system-user.ts';
+} from '../../../core/commands/command.ts';
+import { isSystemUser } from '../../../core/rules/system-user.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
 import type { RejectionKind } from '../commands/rejections.ts';
 import { decodeQuarantine } from './decisions.ts';
 import { involves, type QuarantineTable } from './quarantine-table.ts';
-import { getApplication } from '../../../core/application.ts';
+import { getApplication } from '../../../core/rules/application.ts';
 
 const ACCOUNT_COMMANDS_MAX = 10_000;
 

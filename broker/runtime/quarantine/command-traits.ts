@@ -9,9 +9,9 @@ import {
   commandKind,
   isAccountCommand,
   SEND_OFFSET,
-} from '../../../core/command.ts';
+} from '../../../core/commands/command.ts';
 import { encodeId, hashTo16Bytes } from '../../../core/ids.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import { detachRows } from '../commands/attached-rows.ts';
 
 /** The leader appends counts to a marker update after this offset. */

@@ -1,11 +1,11 @@
 /** Finds quarantine decisions in a log. A decision follows the entry that it names, so a replay must look ahead. */
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 import {
   COMMAND_KIND,
   commandKind,
   QUARANTINE_ACTION,
   type QuarantineCommand,
-} from '../../../core/command.ts';
+} from '../../../core/commands/command.ts';
 import type { Entry } from '../../consensus/message.ts';
 import type { RaftShardLog } from '../log/raft-shard-log.ts';
 

@@ -3,7 +3,7 @@
  * step from the log and the current leader, so a crash or a leader change needs no special handling.
  */
 import type { Timer } from '../../../core/clock.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import {
   COMMAND_KIND,
   commandKey,
@@ -11,9 +11,9 @@ import {
   NO_ID,
   QUARANTINE_ACTION,
   type QuarantineCommand,
-} from '../../../core/command.ts';
+} from '../../../core/commands/command.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { RECORD } from '../../../core/record.ts';
+import { RECORD } from '../../../core/wire/record.ts';
 import { getMembers } from '../../consensus/configuration.ts';
 import { isQuorum } from '../../consensus/quorum.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';

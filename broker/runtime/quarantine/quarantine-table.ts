@@ -3,8 +3,12 @@
  * replicated state: it changes only when entries are applied, and it is flushed with the expiry index.
  */
 import { ByteReader, ByteWriter, sameBytes } from '../../../core/bytes.ts';
-import { commandKey, QUARANTINE_ACTION, type QuarantineCommand } from '../../../core/command.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import {
+  commandKey,
+  QUARANTINE_ACTION,
+  type QuarantineCommand,
+} from '../../../core/commands/command.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey } from '../../../storage-engine/keys.ts';

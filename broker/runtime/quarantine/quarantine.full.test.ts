@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../../core/bytes.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, commandKind, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND, commandKind, NO_ID } from '../../../core/commands/command.ts';
 import { directConversationRaw, getSlot } from '../../../core/ids.ts';
-import { RECORD } from '../../../core/record.ts';
-import { LEADS_FLAG } from '../../../core/record-flags.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { RECORD } from '../../../core/wire/record.ts';
+import { LEADS_FLAG } from '../../../core/wire/record-flags.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { testId } from '../../conversation/test-kit.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';

@@ -2,7 +2,7 @@
  * Caches decoded blocks of conversations that are being read, so that each block is decoded once regardless of how many
  * pages include its rows. The cache has a size limit in bytes and evicts the least recently read conversation first.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import type { BlockView } from '../../../storage-engine/block.ts';
 import type { StoredOverlay } from './overlays.ts';
 

@@ -2,7 +2,7 @@
  * An in-memory cache of each conversation's latest rows, contiguous up to the head. It holds all rows that are not in
  * the state store yet, plus recently flushed rows up to a byte limit. All shards in a store share one hot tail.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { RowArena } from './row-arena.ts';
 import { PackedIds } from './packed-ids.ts';

@@ -4,7 +4,7 @@
  * encoded by the conversation state machine. Overlays that have not been flushed yet are kept in memory.
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import type { StateEntry } from '../../../storage-engine/contract.ts';
 import {
   overlayKey,

@@ -5,7 +5,7 @@
  * overwritten, so views returned to callers stay valid.
  */
 import { invariant } from '../../../core/invariant.ts';
-import { rowLengthAt } from '../../../core/row.ts';
+import { rowLengthAt } from '../../../core/commands/row.ts';
 
 /** A row that starts at or beyond this offset in its chunk is copied into a chunk of its own. */
 const SPAN = 2 ** 17;

@@ -14,7 +14,7 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey } from '../../../storage-engine/keys.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
 import { getChannelRange, toChannelEntry, type ExpiryIndex } from '../trims/expiry-index.ts';
-import { toChannelNameKey } from '../../../core/channel-rules.ts';
+import { toChannelNameKey } from '../../../core/rules/channel-rules.ts';
 
 /** The name and topic are normalized for case and accents. */
 interface Listing {

@@ -3,7 +3,7 @@
  * iteration are batched into one round, and the log returns a read index for the round. The reads are served once that
  * index has been applied.
  */
-import { TransientMap } from '../../../core/transient-map.ts';
+import { TransientMap } from '../../../core/collections/transient-map.ts';
 import type { ShardLog } from '../log/shard-log.ts';
 
 interface PendingRead {

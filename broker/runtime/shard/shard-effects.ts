@@ -4,15 +4,15 @@
  * This is the only place that sends command responses, because it is the first point at which the entry is both durable
  * and applied.
  */
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 import {
   COMMAND_HEADER_BYTES,
   COMMAND_KIND,
   commandKey,
   commandKind,
-} from '../../../core/command.ts';
-import { encodeAccountEvent } from '../../../core/link-payload.ts';
-import { isMessage, redactRow, RowView } from '../../../core/row.ts';
+} from '../../../core/commands/command.ts';
+import { encodeAccountEvent } from '../../../core/wire/link-payload.ts';
+import { isMessage, redactRow, RowView } from '../../../core/commands/row.ts';
 import type { AccountApplyResult } from '../../account/contract.ts';
 import type {
   ApplyResult,

@@ -1,10 +1,10 @@
 /** Wires up a shard with its per-shard components and passes its changes to the flusher. */
 import type { Timers } from '../../../core/clock.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { FeedHistories, FeedHistory } from '../../fanout/feed-history.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
 import { testId, buildSendCommand } from '../../conversation/test-kit.ts';
 import type { Responder, PendingResponses } from '../commands/pending-responses.ts';

@@ -14,10 +14,10 @@ import {
   isAccountCommand,
   QUARANTINE_ACTION,
   type QuarantineCommand,
-} from '../../../core/command.ts';
+} from '../../../core/commands/command.ts';
 import type { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Owner } from '../../placement/owner.ts';

@@ -1,6 +1,6 @@
 /** The dependencies that a store provides to its snapshot writer and fetcher. */
 import type { Clock, Random, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import type { RecordCipher } from '../../../storage-engine/log-engines/contract.ts';
 import type { Flusher } from '../flush/flusher.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../../core/bytes.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import type { Index, Term } from '../../../core/ids.ts';
-import { NOOP_LOGGER, type LogFields, type Logger } from '../../../core/observe.ts';
+import { NOOP_LOGGER, type LogFields, type Logger } from '../../../core/monitoring/observe.ts';
 import { createRecordCipher } from '../../../storage-engine/log-engines/record-cipher.ts';
 import { encodeApplied } from '../flush/shard-meta.ts';
 import { ENGINE_URL, EngineCluster } from '../testing/engine-cluster.ts';

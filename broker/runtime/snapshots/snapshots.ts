@@ -3,7 +3,7 @@
  * has been in the past.
  */
 import type { Timer } from '../../../core/clock.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { SnapshotFetcher } from './snapshot-fetcher.ts';

@@ -2,9 +2,9 @@
 // @group broker
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { commandKey } from '../../../core/command.ts';
+import { commandKey } from '../../../core/commands/command.ts';
 import { getSlot, groupConversationRaw } from '../../../core/ids.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import { dueKey, dueRange, readDueKey } from '../../../storage-engine/keys.ts';
 import { buildSendCommand, testId } from '../../conversation/test-kit.ts';
 import { trimJournal } from '../journal/journal-scan.ts';

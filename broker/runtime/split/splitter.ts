@@ -3,12 +3,12 @@
  * shard count, so a split continues by itself after any crash.
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
-import { decodeCommand, encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { decodeCommand, encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getSlot, type Index, type Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { isJoint } from '../../consensus/configuration.ts';

@@ -1,6 +1,6 @@
 /** A cluster of stores with an in-memory engine. Ana is a client that retries each message until it is acknowledged. */
 import assert from 'node:assert/strict';
-import { RECORD } from '../../../core/record.ts';
+import { RECORD } from '../../../core/wire/record.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import {

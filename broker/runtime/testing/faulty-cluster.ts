@@ -1,11 +1,16 @@
 /** A cluster whose chosen replicas throw after they have applied a command, which leaves their memory modified. */
 import assert from 'node:assert/strict';
 import { hex } from '../../../core/bytes.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND, commandKey, NO_ID, QUARANTINE_ACTION } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import {
+  COMMAND_KIND,
+  commandKey,
+  NO_ID,
+  QUARANTINE_ACTION,
+} from '../../../core/commands/command.ts';
 import { TRANSIENT_REASONS } from '../../../core/errors.ts';
-import { RECORD } from '../../../core/record.ts';
-import { RowView } from '../../../core/row.ts';
+import { RECORD } from '../../../core/wire/record.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import { PREFIX } from '../../../storage-engine/keys.ts';
 import { DirectoryMachine } from '../../account/account-machine.ts';
 import { createConversationMachine } from '../../conversation/test-kit.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { Link, LinkEvents } from '../../../core/link.ts';
-import { RECORD, forEachRecord, kindAt, type Slab } from '../../../core/record.ts';
+import type { Link, LinkEvents } from '../../../core/wire/link.ts';
+import { RECORD, forEachRecord, kindAt, type Slab } from '../../../core/wire/record.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
 import type { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { PeerLane } from '../peers/peer-links.ts';

@@ -1,9 +1,9 @@
 /** Users and commands for store tests: Ana and Bo in their direct conversation, and groups that Ana creates. */
 import { text } from '../../../core/bytes.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { directConversationRaw, groupConversationRaw } from '../../../core/ids.ts';
-import { RowView } from '../../../core/row.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import {
   OPEN_GROUP,
   type SendOptions,

@@ -3,8 +3,8 @@ import { type ByteReader, readU53, toDataView } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import type { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { decodeError } from '../../../core/link-payload.ts';
-import { ROUTES_FLAG } from '../../../core/record-flags.ts';
+import { decodeError } from '../../../core/wire/link-payload.ts';
+import { ROUTES_FLAG } from '../../../core/wire/record-flags.ts';
 import {
   RECORD,
   type Slab,
@@ -20,8 +20,8 @@ import {
   positionAt,
   requestAt,
   shardAt,
-} from '../../../core/record.ts';
-import { RowView } from '../../../core/row.ts';
+} from '../../../core/wire/record.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import type { MemoryLink } from '../../../core/testing/memory-link.ts';
 
 /** A record that a gateway received, copied out of its slab. */

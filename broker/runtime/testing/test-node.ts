@@ -4,7 +4,7 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';

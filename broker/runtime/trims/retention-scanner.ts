@@ -4,8 +4,8 @@
  * sufficiently old rows, which costs one header load per conversation per day. Conversations with their own retention
  * period are indexed (expiry-index.ts).
  */
-import { isMessage, ROW_FLAG, RowView } from '../../../core/row.ts';
-import { getRetentionMs } from '../../../core/retention.ts';
+import { isMessage, ROW_FLAG, RowView } from '../../../core/commands/row.ts';
+import { getRetentionMs } from '../../../core/rules/retention.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { getBucket } from '../../../storage-engine/keys.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
@@ -16,7 +16,7 @@ import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreLimits } from '../store-options.ts';
 import { ignoreArchiveError } from '../archive/archive-error.ts';
 import { ParleyError, TRANSIENT_REASONS } from '../../../core/errors.ts';
-import { isApplicationRecord } from '../../../core/conversation-owner.ts';
+import { isApplicationRecord } from '../../../core/rules/conversation-owner.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { StoreReads } from '../store-reads.ts';

@@ -5,10 +5,10 @@
  * next round.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import { NO_ID, COMMAND_KIND } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { NO_ID, COMMAND_KIND } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { hex } from '../../../core/bytes.ts';
-import type { Tasks } from '../../../core/tasks.ts';
+import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey, type KeyRange } from '../../../storage-engine/keys.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { groupConversationRaw } from '../../../core/ids.ts';
-import { setOriginTime } from '../../../core/origin-time.ts';
-import { RowView } from '../../../core/row.ts';
+import { setOriginTime } from '../../../core/commands/origin-time.ts';
+import { RowView } from '../../../core/commands/row.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
 import { testId, buildMarkCommand, buildSendCommand } from '../../conversation/test-kit.ts';
@@ -22,11 +22,11 @@ import {
   removeMember,
 } from '../testing/test-commands.ts';
 import { advanceTime, TestNode } from '../testing/test-node.ts';
-import { newApplicationUser } from '../../../core/application.ts';
+import { newApplicationUser } from '../../../core/rules/application.ts';
 import { directConversationRaw } from '../../../core/ids.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
-import { SYSTEM_USER } from '../../../core/system-user.ts';
+import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 
 /** A store scans for old messages one minute after startup. */
 const KEPT_MS = 30_000;

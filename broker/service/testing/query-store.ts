@@ -2,8 +2,8 @@
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { QUERY, type QueryMethod } from '../../../core/query.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { QUERY, type QueryMethod } from '../../../core/wire/query.ts';
 import { getCodec, type Plain, type Sparse } from '../../../proto/codec.ts';
 import type { TestNode } from '../../runtime/testing/test-node.ts';
 import { createQueryHandler } from '../query-service.ts';

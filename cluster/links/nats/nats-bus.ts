@@ -4,7 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Msg, NatsConnection } from '@nats-io/transport-node';
 import type { Timer } from '../../../core/clock.ts';
 import { toErrorMessage } from '../../../core/errors.ts';
-import { counter, gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
+import {
+  counter,
+  gauge,
+  type Logger,
+  type MetricSample,
+} from '../../../core/monitoring/observe.ts';
 import type { PemBundle } from '../../../gateways/http/tls-certificate.ts';
 import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { connectNats, formatSubject, type NatsAccess } from './nats-access.ts';

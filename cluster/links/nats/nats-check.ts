@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { Diagnosis } from '../../../core/diagnosis.ts';
+import type { Diagnosis } from '../../../core/monitoring/diagnosis.ts';
 import { toErrorMessage } from '../../../core/errors.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../../platform/system/real-time.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { Slab } from '../../../core/record.ts';
+import { Slab } from '../../../core/wire/record.ts';
 import { encodeControl } from '../framed-link.ts';
 import { NatsTransport, type Bus, type DirectTransport } from './nats-transport.ts';
 

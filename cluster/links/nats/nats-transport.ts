@@ -8,8 +8,8 @@
  */
 import { randomInt } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
-import { LINK_QUEUE_BYTES_MAX } from '../../../core/link.ts';
-import { SLAB_BYTES, type Slab } from '../../../core/record.ts';
+import { LINK_QUEUE_BYTES_MAX } from '../../../core/wire/link.ts';
+import { SLAB_BYTES, type Slab } from '../../../core/wire/record.ts';
 import { CONTROL_BYTES, encodeControl, type FrameTransport } from '../framed-link.ts';
 import type { LinkKeepalive } from '../link-keepalive.ts';
 import { formatSubject } from './nats-access.ts';

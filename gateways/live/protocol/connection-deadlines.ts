@@ -2,7 +2,7 @@
  * The timers that keep a connection alive or close it: the hello timeout, pings, token expiry and the drain deadline.
  * Times are based on the monotonic clock, and Infinity means that a timer is not set.
  */
-import { alignDeadline } from '../../../core/align-deadline.ts';
+import { alignDeadline } from '../../../core/concurrency/align-deadline.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import type { Reason } from '../../../core/errors.ts';
 import { AUTH_WARNING_MS, DRAIN_CLOSE_MS, GRACE_CHECK_MS } from '../../../api/validation/limits.ts';

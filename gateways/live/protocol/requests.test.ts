@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, newRawId, directConversationRaw } from '../../../core/ids.ts';
 import { newConversationRaw } from '../../testing/new-conversation.ts';

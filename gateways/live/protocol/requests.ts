@@ -4,7 +4,7 @@
  */
 import { EMPTY, hex, sameBytes } from '../../../core/bytes.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
-import { TransientMap } from '../../../core/transient-map.ts';
+import { TransientMap } from '../../../core/collections/transient-map.ts';
 import type { MethodName } from '../../../api/methods/method-names.ts';
 import { dispatch, type CallOutcome } from '../../../api/dispatch/dispatcher.ts';
 import { parseAddress, type Address } from '../../../api/methods/address.ts';

@@ -9,7 +9,7 @@
  * An unavailable shard does not close the connection. Tokens keep the base position for that shard, and a check runs
  * again once the shard is back.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
 import type { ListedPosition } from '../../../api/sync/listing.ts';

@@ -3,7 +3,7 @@
  * have the conversation in focus, and the typing indicator expires 6 s after the last one.
  * A live preview is an indicator with a message ID and text.
  */
-import { TYPING_EXPIRY_MS } from '../../../core/typing-signal.ts';
+import { TYPING_EXPIRY_MS } from '../../../core/wire/typing-signal.ts';
 import { TYPING_INTERVAL_MS } from '../../../api/validation/limits.ts';
 
 export interface Typist {

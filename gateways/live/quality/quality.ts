@@ -3,12 +3,17 @@
  * and send passes through here, so the hot path avoids allocations.
  */
 import type { Clock } from '../../../core/clock.ts';
-import { NO_ID } from '../../../core/command.ts';
-import { DELAY_BOUNDS_S, Histogram } from '../../../core/histogram.ts';
-import { counter, gauge, type Metered, type MetricSample } from '../../../core/observe.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
+import { DELAY_BOUNDS_S, Histogram } from '../../../core/monitoring/histogram.ts';
+import {
+  counter,
+  gauge,
+  type Metered,
+  type MetricSample,
+} from '../../../core/monitoring/observe.ts';
 import { REASONS } from '../../../core/portable/reasons.ts';
-import { RecentMax } from '../../../core/recent-max.ts';
-import { SlowLog } from '../../../core/slow-log.ts';
+import { RecentMax } from '../../../core/monitoring/recent-max.ts';
+import { SlowLog } from '../../../core/monitoring/slow-log.ts';
 import type { Caller, Commit } from '../../../api/methods/caller.ts';
 import type { QualityObserver, ReportedMarker } from '../../../api/methods/contract.ts';
 import { AckSampler, type Recipient } from './ack-sampler.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { newRawId } from '../../../core/ids.ts';
 import { RecentHops, type Hop } from './recent-hops.ts';
 

@@ -4,7 +4,7 @@
  * for longer.
  */
 import { sameBytes } from '../../../core/bytes.ts';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
 
 const HOP_KINDS = ['committed', 'arrived', 'acknowledged'] as const;

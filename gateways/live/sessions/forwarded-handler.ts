@@ -4,8 +4,8 @@
  */
 import type { Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import type { Link } from '../../../core/link.ts';
-import { encodeError } from '../../../core/link-payload.ts';
+import type { Link } from '../../../core/wire/link.ts';
+import { encodeError } from '../../../core/wire/link-payload.ts';
 import {
   RECORD,
   SlabWriter,
@@ -15,7 +15,7 @@ import {
   payloadAt,
   requestAt,
   type Slab,
-} from '../../../core/record.ts';
+} from '../../../core/wire/record.ts';
 import type { FrameBatch } from './frame-buffer.ts';
 import {
   SESSION_RESPONSE,

@@ -7,9 +7,9 @@
  */
 import type { Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Link } from '../../../core/link.ts';
-import { decodeError } from '../../../core/link-payload.ts';
-import { counter, gauge, type MetricSample } from '../../../core/observe.ts';
+import type { Link } from '../../../core/wire/link.ts';
+import { decodeError } from '../../../core/wire/link-payload.ts';
+import { counter, gauge, type MetricSample } from '../../../core/monitoring/observe.ts';
 import {
   RECORD,
   SlabWriter,
@@ -18,7 +18,7 @@ import {
   payloadAt,
   requestAt,
   type Slab,
-} from '../../../core/record.ts';
+} from '../../../core/wire/record.ts';
 import { parseLocation, type GatewayLocation } from '../gateway-location.ts';
 import type { FrameBatch } from './frame-buffer.ts';
 import {

@@ -1,6 +1,6 @@
 /** Collects the users and user groups that a webhook's payload names, and looks them up as the webhook's bot. */
 import { ParleyError } from '../../../core/errors.ts';
-import { USER_IDS_MAX } from '../../../core/field-limits.ts';
+import { USER_IDS_MAX } from '../../../core/rules/field-limits.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { callIdentity, type Routine } from '../../../api/routines/routine.ts';
 

@@ -4,7 +4,7 @@
  * can stop scanning that list as soon as none of the remaining entries could belong on the page.
  */
 import { PAGE_DEFAULT, PAGE_MAX } from '../../../api/validation/limits.ts';
-import type { TimePosition } from '../../../core/time-pages.ts';
+import type { TimePosition } from '../../../core/paging/time-pages.ts';
 import { asList, asNumber, asObject, asString, type Json } from './columns.ts';
 
 interface PageRequest {

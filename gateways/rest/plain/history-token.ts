@@ -1,6 +1,10 @@
 /** The page tokens of the plain API's message history. */
 import { encodeId, ID_BYTES, parseId } from '../../../core/ids.ts';
-import { decodePageToken, encodePageToken, type TokenScope } from '../../../core/page-token.ts';
+import {
+  decodePageToken,
+  encodePageToken,
+  type TokenScope,
+} from '../../../core/paging/page-token.ts';
 
 /** The last row that a page covered. */
 export interface HistoryPosition {

@@ -2,7 +2,7 @@
  * The plain API, which has short endpoint names at the root, such as POST /messages. Each endpoint uses the same calls
  * as the routes under /v1, so it appends the same rows and rejects the same requests.
  */
-import { STATUSES } from '../../../core/field-limits.ts';
+import { STATUSES } from '../../../core/rules/field-limits.ts';
 import type { HttpRequest } from '../../http/exchange.ts';
 import type { IdentityPort, MediaPort } from '../../../api/routines/ports.ts';
 import { authorizeRead } from '../../../api/roles/bots.ts';

@@ -4,7 +4,7 @@
  */
 import { Busboy, type BusboyFileStream } from '@fastify/busboy';
 import { ParleyError } from '../../../core/errors.ts';
-import { FairPool } from '../../../core/fair-pool.ts';
+import { FairPool } from '../../../core/concurrency/fair-pool.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
 import { getHeader, type HttpRequest } from '../../http/exchange.ts';
 import type { MediaPort } from '../../../api/routines/ports.ts';
@@ -16,7 +16,7 @@ import type { Fields } from '../request-input.ts';
 import { toMediaColumns, asNumber, asObject, asString } from './columns.ts';
 import { readCountField, readTextField } from './fields.ts';
 import type { PlainResponse } from './plain-messages.ts';
-import { readTimePage } from '../../../core/time-pages.ts';
+import { readTimePage } from '../../../core/paging/time-pages.ts';
 import type { CallerContext } from '../../../api/methods/caller.ts';
 
 interface FileInfo {

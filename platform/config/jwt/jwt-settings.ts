@@ -1,6 +1,6 @@
 /** Validates JWT settings, which come from an application's `jwt` field or from the PARLEY_APP_JWT_* variables. */
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import {
   forbidsValue,
   isUserEditable,

@@ -1,5 +1,5 @@
 /** Reports the number of active users as a metric. The count is cached, so that scrapes rarely query the database. */
-import { gauge, type MetricSample } from '../../../core/observe.ts';
+import { gauge, type MetricSample } from '../../../core/monitoring/observe.ts';
 import {
   countActiveUsers,
   SESSION_WALK_MS,

@@ -1,6 +1,6 @@
 /** Keeps an encrypted copy of the applications on disk, so that their users can chat on a node that starts in a database outage. */
 import { toErrorMessage } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Application } from '../applications/contract.ts';
 import type { NodeDirectory } from '../applications/node-directory.ts';
 import { readCacheFile, writeCacheFile, type KeyCacheOptions } from './key-cache.ts';

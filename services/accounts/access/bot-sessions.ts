@@ -3,7 +3,7 @@
  * on first use, and then rechecked as often as a user's token would need to be refreshed. Revoking a session
  * invalidates its tokens immediately.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import type { SessionId } from '../../../core/ids.ts';

@@ -2,7 +2,7 @@
  * Checks sessions in their grace period against the revocations in the account log. A node that is cut off from the
  * accounts database cannot poll for revocations, but the other nodes still append them to that log.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import { sameBytes } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';

@@ -1,5 +1,5 @@
 /** Turns the token grace period on during a database outage, if this node knows which sessions were revoked. */
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 
 interface GraceSwitchOptions {
   /** Called with the outage's start time when the grace period starts, and with undefined when the outage ends. */

@@ -2,10 +2,10 @@
  * Caches the names of users whose conversations were searched. Names are encrypted at rest, so the database cannot sort
  * them. Changes made through this node apply immediately, and others arrive within seconds (user-watcher.ts).
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
-import { type IndexedName, indexName } from '../../../core/indexed-name.ts';
+import { type IndexedName, indexName } from '../../../core/rules/indexed-name.ts';
 import type { IdentityService } from '../identity/identity.ts';
 
 interface Entry {

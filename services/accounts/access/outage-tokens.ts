@@ -3,7 +3,7 @@
  * The refresh token is not rotated. Any doubt gives a retryable error, which signs nobody out.
  */
 import type { Directory } from '../../../api/sync/directory.ts';
-import { LOGGED_REVOCATIONS_MAX } from '../../../core/field-limits.ts';
+import { LOGGED_REVOCATIONS_MAX } from '../../../core/rules/field-limits.ts';
 import { sameBytes } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { retryError, type ParleyError } from '../../../core/errors.ts';

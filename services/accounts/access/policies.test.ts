@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { MessageChannel } from 'node:worker_threads';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { Application, ApplicationDirectory } from '../applications/contract.ts';
 import { createRpcClient, serveCalls } from '../../../cluster/links/rpc.ts';

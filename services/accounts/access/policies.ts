@@ -1,7 +1,7 @@
 /** Gives the API the applications' policies, without their secrets. */
-import type { ApplicationId } from '../../../core/application.ts';
-import type { Logger } from '../../../core/observe.ts';
-import type { ApplicationPolicy, PolicyLookup } from '../../../core/permissions.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import type { ApplicationPolicy, PolicyLookup } from '../../../core/rules/permissions.ts';
 import type { Application, ApplicationDirectory } from '../applications/contract.ts';
 
 export function createPolicyLookup(applications: Pick<ApplicationDirectory, 'get'>): PolicyLookup {

@@ -5,13 +5,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sameBytes } from '../../../core/bytes.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { Tasks } from '../../../core/tasks.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';

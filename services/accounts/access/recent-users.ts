@@ -3,9 +3,9 @@
  * profiles rarely change, so one response from the accounts service can serve all clients. Changes made through this
  * gateway apply immediately. Changes on other nodes arrive within seconds (user-watcher.ts).
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { USER_IDS_MAX } from '../../../core/field-limits.ts';
+import { USER_IDS_MAX } from '../../../core/rules/field-limits.ts';
 import { decodeId, type UserId } from '../../../core/ids.ts';
 import type { Caller, Relation, User } from '../identity/contract.ts';
 import type { IdentityService } from '../identity/identity.ts';

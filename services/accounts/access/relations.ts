@@ -2,7 +2,7 @@
  * Caches the contact relations between viewers and the users they view. Clients refetch the users on screen every few
  * seconds, and contacts rarely change. The accounts service reports changes within seconds (user-watcher.ts).
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { ContactChange, Relation } from '../identity/contract.ts';

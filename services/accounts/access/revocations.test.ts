@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { newId, type SessionId, type UserId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { Revocation } from '../identity/contract.ts';
 import { Revocations } from './revocations.ts';

@@ -5,11 +5,11 @@
  * entry in its own sweep, so every node also polls for recent revocations.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { decodeId, type SessionId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { type Job, RETRY_MS } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';

@@ -1,6 +1,6 @@
 /** External dependencies of sign-in: the SSO provider, the mail server and the application's JWT keys. Each is optional. */
 import type { Clock } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
 import type { OpenIdProvider } from '../identity/adapters/open-id.ts';
 import type { SmtpMailer } from '../identity/adapters/smtp-mailer.ts';

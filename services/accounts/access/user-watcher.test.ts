@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { decodeCommand } from '../../../core/command-codec.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, newId, parseId, type UserId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { ContactChange, UserEvents } from '../identity/contract.ts';
 import { UserWatcher } from './user-watcher.ts';

@@ -4,11 +4,11 @@
  * polls for changes on its own, so this does not rely on messages between nodes.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, parseId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { type ContactChange, type UserEvents, USER_CHANGE_JOB } from '../identity/contract.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import { ChangeCursor } from './change-cursor.ts';

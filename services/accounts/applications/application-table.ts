@@ -1,5 +1,5 @@
 /** Stores applications in PostgreSQL. Their settings are encrypted at rest. */
-import { BUILT_IN, BUILT_IN_NAME, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN, BUILT_IN_NAME, type ApplicationId } from '../../../core/rules/application.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type {
   Database,

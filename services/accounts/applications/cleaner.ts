@@ -2,16 +2,16 @@
  * Removes dismissed staff from conversations, and erases deleted applications. Every step is idempotent, so another node
  * repeats the work if this one stops.
  */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
 import { type Checkpoint, QueueJob } from '../../../platform/jobs/queue-job.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import {
   DUE_CLEANUPS,
   type ApplicationRow,

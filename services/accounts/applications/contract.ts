@@ -1,7 +1,7 @@
 /** The view of applications that other services use. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { FeatureRule, Grant } from '../../../core/permissions.ts';
+import type { FeatureRule, Grant } from '../../../core/rules/permissions.ts';
 import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 

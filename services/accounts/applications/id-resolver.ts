@@ -1,17 +1,17 @@
 /** Resolves Parley's user and conversation IDs to an application's own IDs and keys, for events and send hooks. */
-import { getApplicationOfId, type ApplicationId } from '../../../core/application.ts';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { getApplicationOfId, type ApplicationId } from '../../../core/rules/application.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import {
   isApplicationOwned,
   isOrWasAppUser,
   type AccountOrigin,
-} from '../../../core/conversation-owner.ts';
+} from '../../../core/rules/conversation-owner.ts';
 import { ignoreReason } from '../../../core/errors.ts';
 import { decodeId, parseId, type UserId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 
 export interface UserIds {
   readonly application: ApplicationId;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { UNCHANGED_BUILT_IN, type ApplicationRow } from './application-table.ts';
 import { NodeDirectory } from './node-directory.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 
 function toRow(id: number, changeTimeMs: number, isDeleted = false): ApplicationRow {

@@ -1,5 +1,5 @@
 /** A node's copy of the applications table. It reads the table only when the work probe reports a change. */
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { type Job, RETRY_MS, type JobOptions } from '../../../platform/jobs/job.ts';

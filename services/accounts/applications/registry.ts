@@ -8,7 +8,7 @@ import {
   BUILT_IN,
   BUILT_IN_NAME,
   type ApplicationId,
-} from '../../../core/application.ts';
+} from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';

@@ -9,7 +9,7 @@ import {
   type FeatureRule,
   type Grant,
   type Permission,
-} from '../../../core/permissions.ts';
+} from '../../../core/rules/permissions.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
@@ -22,7 +22,7 @@ import {
   SEND_HOOK_FAILURE_MODES,
   SEND_HOOK_TIMEOUT_MS as TIMEOUT_MS,
 } from '../../../platform/config/send-hook-defaults.ts';
-import { BUILT_IN } from '../../../core/application.ts';
+import { BUILT_IN } from '../../../core/rules/application.ts';
 import { parseApns, parseFcm } from './push-settings.ts';
 import { hidePassword } from '../../../platform/outbound/url-credentials.ts';
 

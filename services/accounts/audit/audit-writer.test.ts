@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { AuditWriter } from './audit-writer.ts';
 import type { AuditEvent, AuditStore, TimedAuditEvent } from './contract.ts';

@@ -1,7 +1,12 @@
 /** Writes the audit log asynchronously. Pending entries are batched, so a burst of sign-ins only needs one transaction. */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import { counter, type Logger, type Metered, type MetricSample } from '../../../core/observe.ts';
+import {
+  counter,
+  type Logger,
+  type Metered,
+  type MetricSample,
+} from '../../../core/monitoring/observe.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import {
   type AuditEvent,

@@ -6,7 +6,7 @@
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { decodeJwt, decodeProtectedHeader } from 'jose';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeId, type DeviceId, type SessionId, type UserId } from '../../../core/ids.ts';
 import { ACCESS_TOKEN_TYPE, type AccessClaims } from './access-tokens.ts';

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../../core/clock.ts';
 import { fieldError } from '../../../core/errors.ts';
-import { ERASURE_MODES } from '../../../core/field-limits.ts';
+import { ERASURE_MODES } from '../../../core/rules/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { ErasureRow, ErasureStore } from './erasure-store.ts';
 import type { RevokeMatch } from './ports.ts';

@@ -1,6 +1,6 @@
 /** An account's sessions and devices, as lists that are read in pages, most recently used first. */
-import { ACCOUNT_PAGE_SIZE } from '../../../core/field-limits.ts';
-import type { TimeList } from '../../../core/time-pages.ts';
+import { ACCOUNT_PAGE_SIZE } from '../../../core/rules/field-limits.ts';
+import type { TimeList } from '../../../core/paging/time-pages.ts';
 import type { Caller, Device, Session } from './contract.ts';
 import type { IdentityService } from './identity.ts';
 

@@ -3,7 +3,7 @@
  * revoking invites and service tokens. These work with or without a running service. Repeating an action has no effect,
  * and the result reports that nothing changed.
  */
-import { BUILT_IN, BUILT_IN_NAME } from '../../../core/application.ts';
+import { BUILT_IN, BUILT_IN_NAME } from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../../core/ids.ts';

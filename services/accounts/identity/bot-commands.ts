@@ -1,6 +1,6 @@
 /** Validates a bot's commands and converts them to and from their stored form. */
 import { fieldError } from '../../../core/errors.ts';
-import { BOT_COMMANDS_MAX, BOT_COMMAND_PATTERN } from '../../../core/field-limits.ts';
+import { BOT_COMMANDS_MAX, BOT_COMMAND_PATTERN } from '../../../core/rules/field-limits.ts';
 import type { BotCommand } from './contract.ts';
 import { checkName } from './text-rules.ts';
 

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../../core/errors.ts';
-import { PASSWORD_MIN } from '../../../core/field-limits.ts';
+import { PASSWORD_MIN } from '../../../core/rules/field-limits.ts';
 import { countCodePoints } from '../../../core/portable/text/text-cleanup.ts';
 
 interface PasswordContext {

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
-import { CONTACT_STATES } from '../../../core/field-limits.ts';
+import { CONTACT_STATES } from '../../../core/rules/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';

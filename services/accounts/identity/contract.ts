@@ -1,8 +1,8 @@
 /** The identity service's requests and resources: accounts, sign-in, sessions, devices, profiles and tokens. */
 import type { DisclosedContent } from '../../../api/routines/routine.ts';
 import type { QuietDay } from '../../../core/portable/messages/quiet-time.ts';
-import type { ApplicationId } from '../../../core/application.ts';
-import type { CONTACT_STATES } from '../../../core/field-limits.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
+import type { CONTACT_STATES } from '../../../core/rules/field-limits.ts';
 import type { DeviceId, SessionId, UserId } from '../../../core/ids.ts';
 import type { JsonObject } from '../../../proto/json-value.ts';
 import type { Config } from '../../../platform/config/config-table.ts';

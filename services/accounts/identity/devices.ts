@@ -14,7 +14,7 @@ import type { DeviceRow } from './ports.ts';
 import { parseRegistration } from './push-registration.ts';
 import type { Sessions } from './sessions.ts';
 import { checkName } from './text-rules.ts';
-import type { TimePosition } from '../../../core/time-pages.ts';
+import type { TimePosition } from '../../../core/paging/time-pages.ts';
 
 const PUSHED_MAX = 50;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../../core/rules/application.ts';
 import { newId, type DeviceId, type UserId } from '../../../core/ids.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { Devices } from './devices.ts';

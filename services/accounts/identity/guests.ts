@@ -3,7 +3,7 @@
  * password, and other users cannot find, add or message them.
  */
 import { createHash } from 'node:crypto';
-import { BUILT_IN, getApplication } from '../../../core/application.ts';
+import { BUILT_IN, getApplication } from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, encodeId, type UserId } from '../../../core/ids.ts';

@@ -1,9 +1,9 @@
 /** The identity service. Wires together its components. It is stateless except for caches. */
-import type { AccountState } from '../../../core/account-state.ts';
-import { getApplicationOfId } from '../../../core/application.ts';
-import type { UserNames } from '../../../core/indexed-name.ts';
+import type { AccountState } from '../../../core/rules/account-state.ts';
+import { getApplicationOfId } from '../../../core/rules/application.ts';
+import type { UserNames } from '../../../core/rules/indexed-name.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { isOrWasAppUser } from '../../../core/conversation-owner.ts';
+import { isOrWasAppUser } from '../../../core/rules/conversation-owner.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
@@ -94,7 +94,7 @@ import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts'
 import type { GroupInvites } from './sign-in/signup-policy.ts';
 import { SigningKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
-import type { TimePosition } from '../../../core/time-pages.ts';
+import type { TimePosition } from '../../../core/paging/time-pages.ts';
 
 /**
  * The calls that gateways and other services make, possibly from another thread. User requests include the caller,

@@ -1,7 +1,7 @@
 /** Fills the empty fields of a profile from an export. */
 import { text, utf8 } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { PROFILE_TEXT_MAX } from '../../../core/field-limits.ts';
+import { PROFILE_TEXT_MAX } from '../../../core/rules/field-limits.ts';
 import { decodeId } from '../../../core/ids.ts';
 import { isBlank } from '../../../core/portable/text/text-cleanup.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';

@@ -3,7 +3,7 @@
  * that are found are cached, and lookups from the same event loop iteration share a query. Caching is safe because
  * accounts never disappear: even an erased account keeps its row.
  */
-import { BoundedSet } from '../../../core/bounded-map.ts';
+import { BoundedSet } from '../../../core/collections/bounded-map.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';

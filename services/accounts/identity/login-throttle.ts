@@ -7,7 +7,7 @@
  * A username and an email address are throttled separately, because a shared RATE_LIMITED would reveal that they belong
  * to the same account. They also share one budget of guesses, which callers enforce silently.
  */
-import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import { BoundedMap, BoundedSet } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { retryError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';

@@ -1,5 +1,9 @@
 /** Creates IDs for this service's resources, and validates IDs from callers. */
-import { BUILT_IN, newApplicationUser, type ApplicationId } from '../../../core/application.ts';
+import {
+  BUILT_IN,
+  newApplicationUser,
+  type ApplicationId,
+} from '../../../core/rules/application.ts';
 import {
   encodeId,
   newId,

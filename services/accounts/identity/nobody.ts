@@ -1,5 +1,5 @@
 /** An anonymous caller for account lookups that are not made by a user. It sees only public profile data, in every application. */
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { encodeId, type DeviceId, type SessionId, type UserId } from '../../../core/ids.ts';
 import type { Caller } from './contract.ts';
 

@@ -5,7 +5,7 @@ import {
   STATUS_EMOJI_MAX,
   STATUS_EXPIRE_TIME_MAX,
   TIME_ZONE_PATTERN,
-} from '../../../core/field-limits.ts';
+} from '../../../core/rules/field-limits.ts';
 import type { ProfileDetails, UserPatch } from './contract.ts';
 import type { AccountRow } from './ports.ts';
 import { checkName, checkStatusText } from './text-rules.ts';

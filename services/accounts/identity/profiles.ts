@@ -1,5 +1,5 @@
 /** Handles profiles (both the owner's view and other users' view), user search, and the status that is stored with an account. */
-import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import {
@@ -7,7 +7,7 @@ import {
   STATUSES,
   READS_PRIVACY,
   LAST_SEEN_PRIVACY,
-} from '../../../core/field-limits.ts';
+} from '../../../core/rules/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { isBlank, toSingleLine } from '../../../core/portable/text/text-cleanup.ts';
@@ -31,7 +31,7 @@ import type { AccountRow, ProfileFields } from './ports.ts';
 import { dropExpiredStatus, patchDetails } from './profile-details.ts';
 import { parseQuietHours, patchQuietHours } from './quiet-hours.ts';
 import { checkName, checkUrl, checkUsername } from './text-rules.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 
 const HIDING_MAX = 500;
 const PRESENCES_MAX = 500;

@@ -10,7 +10,7 @@ import {
   KEY_PACKAGE_BYTES_MAX,
   KEY_PACKAGES_MAX,
   USER_IDS_MAX,
-} from '../../../core/field-limits.ts';
+} from '../../../core/rules/field-limits.ts';
 import type { PgPublicKeys } from './adapters/pg-public-keys.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import type { Caller } from './contract.ts';

@@ -1,7 +1,7 @@
 /** The push notification destination that a device's app registers. */
 import { tryParseJson } from '../../../core/bytes.ts';
 import { type ParleyError, fieldError } from '../../../core/errors.ts';
-import { PUSH_PROVIDERS, PUSH_PREVIEWS, PUSH_TOKEN_MAX } from '../../../core/field-limits.ts';
+import { PUSH_PROVIDERS, PUSH_PREVIEWS, PUSH_TOKEN_MAX } from '../../../core/rules/field-limits.ts';
 import type { DevicePush, PushProvider } from './contract.ts';
 
 /** Tokens are currently 32 bytes long, but Apple says that this may change. */

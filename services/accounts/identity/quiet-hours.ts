@@ -6,7 +6,7 @@
  * as three base-36 digits each, so that a full week fits the column's 100 characters.
  */
 import { badField } from '../../../api/validation/field-errors.ts';
-import { END_OF_DAY_PATTERN, TIME_OF_DAY_PATTERN } from '../../../core/field-limits.ts';
+import { END_OF_DAY_PATTERN, TIME_OF_DAY_PATTERN } from '../../../core/rules/field-limits.ts';
 import type { QuietDay } from '../../../core/portable/messages/quiet-time.ts';
 import type { QuietHours, UserPatch } from './contract.ts';
 import { isTimeZone } from './profile-details.ts';

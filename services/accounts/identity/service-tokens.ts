@@ -1,7 +1,7 @@
 /** Tokens for bots and internal services. They are opaque, revocable and scoped, and only their hash is stored. */
 import { createHash, randomBytes } from 'node:crypto';
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { encodeUuid, newRawId, decodeUuid, type UserId } from '../../../core/ids.ts';

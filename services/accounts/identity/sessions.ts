@@ -18,7 +18,7 @@ import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, Rotation, SessionRow } from './ports.ts';
 import { isRecentSignIn } from './recent-sign-in.ts';
 import { FIRST_GENERATION, RefreshTokens } from './refresh-tokens.ts';
-import type { TimePosition } from '../../../core/time-pages.ts';
+import type { TimePosition } from '../../../core/paging/time-pages.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 
 export type SessionLimits = Pick<

@@ -8,7 +8,7 @@ import {
   PASSWORD_MIN,
   PASSWORD_MAX,
   PICTURE_URL_PATTERN,
-} from '../../../core/field-limits.ts';
+} from '../../../core/rules/field-limits.ts';
 import { foldText } from '../../../core/portable/search/name-search.ts';
 import {
   isBlank,

@@ -1,5 +1,5 @@
 /** Decides whether a new service token may have the reach that its scopes and its application give it. */
-import { BUILT_IN } from '../../../core/application.ts';
+import { BUILT_IN } from '../../../core/rules/application.ts';
 import { fieldError } from '../../../core/errors.ts';
 import type { Application } from '../applications/contract.ts';
 import type { ServiceScope } from './contract.ts';

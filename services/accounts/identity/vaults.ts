@@ -10,7 +10,7 @@ import {
   VAULT_PREFIX_PATTERN,
   VAULT_ENTRY_BYTES_MAX,
   VAULT_NAMES_MAX,
-} from '../../../core/field-limits.ts';
+} from '../../../core/rules/field-limits.ts';
 import type { DeviceId } from '../../../core/ids.ts';
 import { PACKAGES, usesOlderKey } from '../../../core/portable/vault-entry.ts';
 import type { PgDevices } from './adapters/pg-devices.ts';

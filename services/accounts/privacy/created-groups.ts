@@ -1,5 +1,5 @@
 /** Finds and deletes the channels and groups that a spammer created. The preview and the deletion use the same rule. */
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import { encodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
 import type { Plain } from '../../../proto/codec.ts';

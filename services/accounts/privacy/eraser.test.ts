@@ -7,7 +7,7 @@ import {
   newRawId,
   type UserId,
 } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { ErasureRow, ErasureStore } from '../identity/erasure-store.ts';
 import type { HoldRow } from '../identity/hold-store.ts';

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { type Checkpoint, QueueJob } from '../../../platform/jobs/queue-job.ts';
 import {

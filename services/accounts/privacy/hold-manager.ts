@@ -5,7 +5,7 @@
 import { hex } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { HoldStore } from '../identity/hold-store.ts';
 import { type UserConversations, HOLD_JOB } from './contract.ts';

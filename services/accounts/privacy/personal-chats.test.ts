@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { getSequence, Shard } from '../../../broker/conversation/test-kit.ts';
-import type { ConversationProperties } from '../../../core/command.ts';
+import type { ConversationProperties } from '../../../core/commands/command.ts';
 import { encodeId, encodeUuid, newRawId } from '../../../core/ids.ts';
 import { parseUserId } from '../identity/new-ids.ts';
 import { LoggedChats } from './personal-chats.ts';

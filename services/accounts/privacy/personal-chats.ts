@@ -1,9 +1,14 @@
 /** Removes an erased user from the conversation log. */
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { COMMAND_KIND, NO_ID, type Command, type SendCommand } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
-import { isApplicationRecord } from '../../../core/conversation-owner.ts';
-import { ROLE } from '../../../core/facts.ts';
+import {
+  COMMAND_KIND,
+  NO_ID,
+  type Command,
+  type SendCommand,
+} from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
+import { isApplicationRecord } from '../../../core/rules/conversation-owner.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import {
   decodeUuid,
   encodeId,
@@ -12,7 +17,7 @@ import {
   parseId,
   type UserId,
 } from '../../../core/ids.ts';
-import { getMediaIds } from '../../../core/message-media.ts';
+import { getMediaIds } from '../../../core/rules/message-media.ts';
 import type { Commit } from '../../../api/methods/caller.ts';
 import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -23,7 +28,7 @@ import type { IdentityService } from '../identity/identity.ts';
 import type { LeaveResult, UserConversations } from './contract.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import { parseUserId } from '../identity/new-ids.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 

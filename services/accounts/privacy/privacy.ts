@@ -1,8 +1,8 @@
 /** Handles account erasure and legal holds on a node that serves clients. */
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import type { MediaService } from '../../media/media.ts';

@@ -1,7 +1,7 @@
 /** Connects the cleanup of applications to the services that store their data. */
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { ignoreReason } from '../../../core/errors.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
 import { ApplicationCleaner, type ApplicationData } from '../../accounts/applications/cleaner.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';

@@ -1,6 +1,6 @@
 /** Limits and deletes the consumer groups of named applications. Each is stored as `TOPIC APPLICATION/GROUP`. */
-import type { ApplicationId } from '../../../core/application.ts';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import * as consumers from '../../../platform/journal/shared-positions.ts';

@@ -1,6 +1,6 @@
 /** Types for the topics that other services consume, including their events, readers and sources. */
 import type { SystemButtonPress } from '../../../api/routines/routine.ts';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { LoggedAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';

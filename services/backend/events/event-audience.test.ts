@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
+import { BUILT_IN, newApplicationUser } from '../../../core/rules/application.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { IdResolver } from '../../accounts/applications/id-resolver.ts';

@@ -1,7 +1,7 @@
 /** Selects the events that a reader may see, and adds the application's own IDs to them. */
-import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import type { Audience, EventOwner, SourceEvent, TopicEvent } from './contract.ts';

@@ -3,7 +3,7 @@
  * the position at which its reads fail, and ends when that position moves. The server's own readers continue after a loss,
  * so theirs has no position and ends only with a seek.
  */
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import { formatUtcTime } from '../../../core/clock.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readText, readTime } from '../../../platform/database/rows.ts';

@@ -2,7 +2,7 @@
  * Divides a group's shards fairly among its members. If a member is inactive for a few seconds, or its stream makes
  * no progress, its shards are reassigned to the other members.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import { RENEW_MS } from '../../../platform/journal/contract.ts';

@@ -1,8 +1,8 @@
 /** Lets operators inspect, move and remove consumer groups. One node at a time measures their lag and finds their losses. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { fieldError } from '../../../core/errors.ts';
-import { gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
+import { gauge, type Logger, type MetricSample } from '../../../core/monitoring/observe.ts';
 import { Job, type Wait } from '../../../platform/jobs/job.ts';
 import { renewWhile } from '../../../platform/jobs/lease.ts';
 import { RENEW_MS } from '../../../platform/journal/contract.ts';

@@ -2,7 +2,7 @@
  * Measures a group's lag as the age of its oldest uncommitted event. A difference of positions would not do, because
  * most log entries are not events of the group's topic and application.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { GroupPosition, ShardLoss, SourcePage, StartPosition } from './contract.ts';
 import { findLoss } from './event-losses.ts';

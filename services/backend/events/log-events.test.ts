@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId } from '../../../core/ids.ts';
-import { BODY_KIND, encodeRow, ROW_FLAG, type BodyKind } from '../../../core/row.ts';
+import { BODY_KIND, encodeRow, ROW_FLAG, type BodyKind } from '../../../core/commands/row.ts';
 import { getCodec, type Sparse } from '../../../proto/codec.ts';
 import { ContentSchema, type Content } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { TopicEvent } from './contract.ts';

@@ -1,6 +1,6 @@
 /** Converts conversation rows and markers into events for the topics that are backed by the log. */
 import { encodeId, encodeUuid } from '../../../core/ids.ts';
-import { isImportedName } from '../../../core/origin-time.ts';
+import { isImportedName } from '../../../core/commands/origin-time.ts';
 import { isZero } from '../../../core/bytes.ts';
 import {
   BODY_KIND,
@@ -9,8 +9,8 @@ import {
   ROW_FLAG,
   RowView,
   type BodyKind,
-} from '../../../core/row.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+} from '../../../core/commands/row.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { messageIdRaw } from '../../../core/portable/id-format.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type {

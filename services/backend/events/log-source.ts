@@ -7,7 +7,7 @@ import {
   LOGGED_PER_MEMBER,
   LOGGED_WITH_APPLICATIONS,
   LOGGED_WITH_START,
-} from '../../../core/query.ts';
+} from '../../../core/wire/query.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { Journal } from '../../../platform/journal/contract.ts';
 import { NoticeFetcher } from '../../push/notice-fetcher.ts';

@@ -3,7 +3,7 @@
  * notifications enabled for it.
  */
 import { encodeId, encodeUuid } from '../../../core/ids.ts';
-import { BODY_KIND, type BodyKind } from '../../../core/row.ts';
+import { BODY_KIND, type BodyKind } from '../../../core/commands/row.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { LoggedAnswer, NoticeMember } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';

@@ -3,7 +3,7 @@
  * the leaders of the users' shards for changes, and records at most one change per user per minute.
  */
 import { msUntilNextPeriod, type Clock, type Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { PositionStore } from '../../../platform/journal/contract.ts';
 import type { EventTables, UserStatus } from './event-tables.ts';
 import { STATUS_TOPIC } from './recorded-source.ts';

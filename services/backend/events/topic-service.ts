@@ -1,5 +1,5 @@
 /** Serves events to other services (services/backend/events), which must present a token to read them. */
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
@@ -20,7 +20,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-scope.ts';
 import { LeaderPresenceBoard } from './leader-presence-board.ts';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import type { MetricSample } from '../../../core/observe.ts';
+import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';

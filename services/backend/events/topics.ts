@@ -2,10 +2,10 @@
  * Topics that other services can consume. Each group's position is stored under the group's name, and uncommitted
  * events are redelivered with the same IDs. Each topic has a source that provides its events.
  */
-import { BUILT_IN } from '../../../core/application.ts';
+import { BUILT_IN } from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
-import { CONSUMER_NAME_PATTERN } from '../../../core/field-limits.ts';
+import { CONSUMER_NAME_PATTERN } from '../../../core/rules/field-limits.ts';
 import type {
   Audience,
   EventSource,

@@ -4,7 +4,7 @@ import {
   diagnoseNetworkError,
   diagnoseTimeout,
   type Diagnosis,
-} from '../../../core/diagnosis.ts';
+} from '../../../core/monitoring/diagnosis.ts';
 
 const CHECK_PROTOCOL =
   'check that PARLEY_KAFKA_URL matches the listener: kafkas:// for TLS, and a user and password for SASL';

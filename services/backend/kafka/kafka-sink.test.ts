@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timers } from '../../../core/clock.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import { splitIntoBatches, toKafkaMessage, type KafkaMessage } from './kafka-messages.ts';

@@ -4,7 +4,12 @@
  * and at least once.
  */
 import type { Timers } from '../../../core/clock.ts';
-import { counter, type Logger, type Metered, type MetricSample } from '../../../core/observe.ts';
+import {
+  counter,
+  type Logger,
+  type Metered,
+  type MetricSample,
+} from '../../../core/monitoring/observe.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { ACTION_TOPIC, KAFKA_GROUP, KAFKA_JOB } from '../events/contract.ts';

@@ -1,5 +1,5 @@
 /** Optional export of events to Kafka (services/backend/kafka). */
-import type { MetricSample } from '../../../core/observe.ts';
+import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import type { Topics } from '../events/topics.ts';
 import { KafkaSink } from './kafka-sink.ts';

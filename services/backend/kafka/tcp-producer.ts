@@ -7,7 +7,7 @@ import {
   stringSerializers,
   type BaseOptions,
 } from '@platformatic/kafka';
-import { causeChain, type Diagnosis } from '../../../core/diagnosis.ts';
+import { causeChain, type Diagnosis } from '../../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { diagnoseKafkaError } from './kafka-errors.ts';
 import type { KafkaMessage } from './kafka-messages.ts';

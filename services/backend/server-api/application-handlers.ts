@@ -1,7 +1,7 @@
 /** Lets a backend read and change the settings of its own application. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { SharedCapacity } from '../../../core/shared-capacity.ts';
+import { SharedCapacity } from '../../../core/concurrency/shared-capacity.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { Application } from '../../accounts/applications/contract.ts';

@@ -1,12 +1,12 @@
 /** The files of an application's backend. Their uploader is the application's system user. */
 import { hash } from 'node:crypto';
 import { EMPTY, sameBytes } from '../../../core/bytes.ts';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { ParleyError, ignoreReason } from '../../../core/errors.ts';
-import { BACKEND_FILE_BYTES_MAX } from '../../../core/field-limits.ts';
+import { BACKEND_FILE_BYTES_MAX } from '../../../core/rules/field-limits.ts';
 import { encodeId, SEQUENCE_MAX } from '../../../core/ids.ts';
-import { getFileKeys, getMediaIds } from '../../../core/message-media.ts';
-import { getSystemUser } from '../../../core/system-user.ts';
+import { getFileKeys, getMediaIds } from '../../../core/rules/message-media.ts';
+import { getSystemUser } from '../../../core/rules/system-user.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { retainFiles, type FileAccess } from '../../../api/media/media-calls.ts';

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { UserCheck } from '../../../api/runtime/service-send.ts';
-import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import { BoundedMap, BoundedSet } from '../../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError, type ErrorDetails } from '../../../core/errors.ts';
 import {
@@ -15,7 +15,7 @@ import {
   type UserId,
 } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { ServiceToken } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { suspendedTokenError } from '../../accounts/identity/service-tokens.ts';

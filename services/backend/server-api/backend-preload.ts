@@ -2,14 +2,14 @@
  * With PARLEY_OUTAGE_REFRESH, loads service tokens and users before their first use, so that a backend can move to this
  * node during a database outage. A user counts as enabled only while the account log has no mark to the contrary.
  */
-import { getApplicationOfId } from '../../../core/application.ts';
-import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import { getApplicationOfId } from '../../../core/rules/application.ts';
+import { BoundedMap, BoundedSet } from '../../../core/collections/bounded-map.ts';
 import { sameBytes } from '../../../core/bytes.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { LOGGED_REVOCATIONS_MAX } from '../../../core/field-limits.ts';
+import { LOGGED_REVOCATIONS_MAX } from '../../../core/rules/field-limits.ts';
 import { encodeId, parseId, type SessionId, type UserId } from '../../../core/ids.ts';
-import { SYSTEM_USER } from '../../../core/system-user.ts';
+import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { readBytes, readUserId } from '../../../platform/database/rows.ts';
 import { CHUNK_ITEMS_MAX } from '../../../platform/system/time-slices.ts';

@@ -12,11 +12,11 @@ import {
   getApplication,
   newApplicationUser,
   type ApplicationId,
-} from '../../../core/application.ts';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+} from '../../../core/rules/application.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import type { Application, ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { BackendFiles } from './backend-files.ts';
 import type { ConversationAccess } from './conversation-access.ts';

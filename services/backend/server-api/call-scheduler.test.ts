@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ApplicationWork } from '../../../api/admission/application-work.ts';
 import { SERVER_METHODS } from '../../../api/codecs/server-methods.ts';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { CallScheduler } from './call-scheduler.ts';
 import { pauseAfter } from '../../../platform/system/time-slices.ts';

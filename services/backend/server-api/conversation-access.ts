@@ -1,9 +1,9 @@
 /** Resolves a conversation within the caller's application. Any other conversation appears not to exist. */
-import { BoundedMap } from '../../../core/bounded-map.ts';
-import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
+import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
 import { ignoreReason } from '../../../core/errors.ts';
 import { decodeId, encodeId, type UserId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -12,7 +12,7 @@ import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
 import type { ServerCallContext } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { checkKey, decodeReference, PARLEY_PREFIX, versionConflictError } from './request-rules.ts';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { matchesEtag, parseEtags } from '../../../api/validation/etags.ts';
 
 type Call = Pick<ServerCallContext, 'application' | 'addTarget'>;

@@ -1,8 +1,8 @@
 /** The handlers for conversations and their members. */
 import { badField } from '../../../api/validation/field-errors.ts';
-import { COMMAND_KIND, type NameClaim } from '../../../core/command.ts';
+import { COMMAND_KIND, type NameClaim } from '../../../core/commands/command.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { decodeId, directConversationRaw, encodeId } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type {

@@ -1,6 +1,6 @@
 /** Renders a conversation for the server-side API. */
 import { invariant } from '../../../core/invariant.ts';
-import type { MemberProperty } from '../../../core/property-locks.ts';
+import type { MemberProperty } from '../../../core/rules/property-locks.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversation } from '../../../proto/gen/parley/server/v1/server_pb.ts';

@@ -1,22 +1,22 @@
 /** Extends the broker client for backends and moderators: the system's changes, work budgets and their error texts. */
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import {
   COMMAND_KIND,
   NO_ID,
   type CloseConversationCommand,
   type SystemCommand,
-} from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+} from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { setOriginTime } from '../../../core/origin-time.ts';
+import { setOriginTime } from '../../../core/commands/origin-time.ts';
 import { removeUnspaced } from '../../../core/portable/search/search-normalization.ts';
-import { getSystemUser } from '../../../core/system-user.ts';
+import { getSystemUser } from '../../../core/rules/system-user.ts';
 import type { Commit } from '../../../api/methods/caller.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as link from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import { versionConflictError } from './request-rules.ts';
 import { getWorkContext } from '../../../platform/system/work-context.ts';
 import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';

@@ -1,6 +1,6 @@
 /** Reads a request's `custom`, which replaces the custom data, or its `customPatch`, which changes part of it. */
 import { badField } from '../../../api/validation/field-errors.ts';
-import { mergePatch } from '../../../core/merge-patch.ts';
+import { mergePatch } from '../../../core/rules/merge-patch.ts';
 import type { JsonObject } from '../../../proto/json-value.ts';
 import { serializeCustom } from './request-rules.ts';
 

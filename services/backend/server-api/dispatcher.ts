@@ -1,7 +1,7 @@
 /** The entry point for calls on every transport. Checks the token's scopes and limits the calls in flight. */
 import { hash } from 'node:crypto';
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
-import { SharedCapacity } from '../../../core/shared-capacity.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
+import { SharedCapacity } from '../../../core/concurrency/shared-capacity.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
@@ -33,7 +33,7 @@ import { countDecodedElements, decodeRequest } from '../../../api/codecs/decode-
 import { missingScopeError } from '../../../api/roles/authorize.ts';
 import type { ApplicationWork } from '../../../api/admission/application-work.ts';
 import { computeRequestCost, computeResponseCost } from '../../../api/admission/work-budget.ts';
-import { decodeError } from '../../../core/link-payload.ts';
+import { decodeError } from '../../../core/wire/link-payload.ts';
 import { getWorkContext } from '../../../platform/system/work-context.ts';
 import { CallScheduler, isReadOnly } from './call-scheduler.ts';
 import { decodeInSlices, encodeInSlices } from '../../../platform/system/time-slices.ts';

@@ -1,5 +1,5 @@
 /** Validates the fields of a group that a request sets. */
-import type { UpsertGroupCommand } from '../../../core/command.ts';
+import type { UpsertGroupCommand } from '../../../core/commands/command.ts';
 import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
@@ -14,10 +14,14 @@ import type {
   SettingsUpdate,
   UpsertConversationRequest,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { CONVERSATION_TYPE_PATTERN } from '../../../core/field-limits.ts';
-import { toCanonicalCustom } from '../../../core/custom-data.ts';
+import { CONVERSATION_TYPE_PATTERN } from '../../../core/rules/field-limits.ts';
+import { toCanonicalCustom } from '../../../core/rules/custom-data.ts';
 import { parseId } from '../../../core/ids.ts';
-import { LOCK_BIT, MEMBER_PROPERTIES, type MemberProperty } from '../../../core/property-locks.ts';
+import {
+  LOCK_BIT,
+  MEMBER_PROPERTIES,
+  type MemberProperty,
+} from '../../../core/rules/property-locks.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import {
   parseProperties,

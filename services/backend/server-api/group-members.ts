@@ -1,8 +1,8 @@
 /** Changes a group's members with one command per kind of change, however many users the request lists. */
 import { bannedError } from '../../../broker/conversation/restrictions.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { oneOf } from '../../../api/validation/field-errors.ts';
 import { PAGE_MAX, ROLES } from '../../../api/validation/limits.ts';

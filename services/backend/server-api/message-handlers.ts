@@ -1,6 +1,6 @@
 /** The handlers for sending and reading messages and their files. */
 import { ParleyError } from '../../../core/errors.ts';
-import { listMessageUsers } from '../../../core/message-users.ts';
+import { listMessageUsers } from '../../../core/rules/message-users.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type {

@@ -1,8 +1,8 @@
 /** Sends messages as a user or as the system, with the validation and deduplication that apply to clients. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
-import { getSystemUser, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { getSystemUser, SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { Content } from '../../../api/methods/contract.ts';
 import { FEATURES } from '../../../api/methods/features.ts';
 import { badField } from '../../../api/validation/field-errors.ts';

@@ -1,6 +1,6 @@
 /** The handlers for deleting messages and for banning and muting users. */
 import type { Clock } from '../../../core/clock.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';

@@ -1,5 +1,5 @@
 /** Reads messages, and splits history, threads and unread counts into pages. */
-import { decodePageToken, encodePageToken } from '../../../core/page-token.ts';
+import { decodePageToken, encodePageToken } from '../../../core/paging/page-token.ts';
 import { ByteReader, ByteWriter, compareBytes } from '../../../core/bytes.ts';
 import { encodeId, ID_BYTES } from '../../../core/ids.ts';
 import { toParleyError } from '../../../core/errors.ts';

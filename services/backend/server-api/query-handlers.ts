@@ -5,7 +5,11 @@ import { CONVERSATION_ORDERS } from '../../../api/validation/limits.ts';
 import { REQUEST_RULES } from '../../../api/validation/request-rules.ts';
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { encodeId, ID_BYTES, splitRawIds } from '../../../core/ids.ts';
-import { decodePageToken, encodePageToken, type TokenScope } from '../../../core/page-token.ts';
+import {
+  decodePageToken,
+  encodePageToken,
+  type TokenScope,
+} from '../../../core/paging/page-token.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type {

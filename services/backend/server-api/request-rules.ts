@@ -1,11 +1,11 @@
 /** The limits and the validation that all handlers share. */
 import { utf8 } from '../../../core/bytes.ts';
 import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
-import { BATCH_ITEMS_MAX, KEY_LENGTH_MAX } from '../../../core/field-limits.ts';
+import { BATCH_ITEMS_MAX, KEY_LENGTH_MAX } from '../../../core/rules/field-limits.ts';
 import { decodeId, encodeUuid, hashTo16Bytes } from '../../../core/ids.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { ItemError } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { CUSTOM_BYTES_MAX } from '../../../core/custom-data.ts';
+import { CUSTOM_BYTES_MAX } from '../../../core/rules/custom-data.ts';
 
 /** Marks a reference as one of Parley's IDs. An application's own IDs can look like `usr_…` too. */
 export const PARLEY_PREFIX = 'parley:';

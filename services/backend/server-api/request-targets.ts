@@ -2,7 +2,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { ResolvedUser, ServerCallContext } from './contract.ts';
 import { PARLEY_PREFIX } from './request-rules.ts';
 import type { UserDirectory } from './user-directory.ts';

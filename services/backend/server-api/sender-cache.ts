@@ -1,5 +1,5 @@
 /** Batches and briefly caches the user lookups of Publish streams and typing updates, which would otherwise cost a query each. */
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';

@@ -9,7 +9,7 @@ import type {
   KeyClaim,
 } from '../../accounts/identity/adapters/pg-keyed-requests.ts';
 import type { HandlerResponse } from './contract.ts';
-import { stringifySorted } from '../../../core/custom-data.ts';
+import { stringifySorted } from '../../../core/rules/custom-data.ts';
 import { encodeInSlices } from '../../../platform/system/time-slices.ts';
 
 interface KeyedCall {

@@ -1,5 +1,5 @@
 /** The handlers for a user's unread counts and read markers. */
-import { BUILT_IN } from '../../../core/application.ts';
+import { BUILT_IN } from '../../../core/rules/application.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { checkCount } from '../../../api/validation/field-errors.ts';
@@ -7,7 +7,7 @@ import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts'
 import { UNREADABLE } from '../../../api/routines/read-message.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { UnreadConversation } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';

@@ -1,5 +1,5 @@
 /** Looks up users by reference, which is an application's own ID or `parley:usr_…`. */
-import { getApplicationOfId } from '../../../core/application.ts';
+import { getApplicationOfId } from '../../../core/rules/application.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { decodeId, type UserId } from '../../../core/ids.ts';
 import {

@@ -1,10 +1,14 @@
 /** Reads a page of `ListUsers`. Users are ordered by Parley's ID, which never changes, so paging is stable. */
 import { badField } from '../../../api/validation/field-errors.ts';
-import type { ApplicationId } from '../../../core/application.ts';
-import { parseCustomFilter } from '../../../core/custom-filter.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
+import { parseCustomFilter } from '../../../core/rules/custom-filter.ts';
 import { encodeId, ID_BYTES, parseId, type UserId } from '../../../core/ids.ts';
 import { splitQuery } from '../../../core/portable/search/name-search.ts';
-import { decodePageToken, encodePageToken, type TokenScope } from '../../../core/page-token.ts';
+import {
+  decodePageToken,
+  encodePageToken,
+  type TokenScope,
+} from '../../../core/paging/page-token.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { ListUsersRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { checkAppRole } from '../../accounts/identity/app-users/app-user-rules.ts';

@@ -1,5 +1,5 @@
 /** Lets a backend manage its own application's webhooks. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import { describeWebhook, type WebhookAdminService } from '../webhooks/webhook-admin.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';

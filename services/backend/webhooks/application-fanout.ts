@@ -3,7 +3,7 @@
  * nothing. The reader never waits for a receiver.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import { TopicFollower } from '../events/topic-follower.ts';

@@ -1,5 +1,5 @@
 /** Runs the senders of the applications' webhooks, each only while it has due events and independently of the others. */
-import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import { BoundedMap, BoundedSet } from '../../../core/collections/bounded-map.ts';
 import { describeJobError, type Job } from '../../../platform/jobs/job.ts';
 import type { KeyedWebhook } from './contract.ts';
 import type { WebhookSender } from './webhook-sender.ts';

@@ -1,5 +1,5 @@
 /** The webhook types and the dependencies of the webhook sender. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { SharedCapacity } from '../../../core/shared-capacity.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { SharedCapacity } from '../../../core/concurrency/shared-capacity.ts';
 import type { ModeratedMessage, Verdict } from '../../../api/routines/routine.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';

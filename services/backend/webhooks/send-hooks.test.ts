@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
+import { BUILT_IN, newApplicationUser } from '../../../core/rules/application.ts';
 import { encodeId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';

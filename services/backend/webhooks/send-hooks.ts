@@ -1,9 +1,13 @@
 /** Selects the one send hook that may see a user's content, and adds the application's IDs to the request. */
 import type { ModeratedMessage, Verdict } from '../../../api/routines/routine.ts';
-import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../../../core/application.ts';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import {
+  BUILT_IN,
+  getApplicationOfId,
+  type ApplicationId,
+} from '../../../core/rules/application.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { isApplicationOwned } from '../../../core/conversation-owner.ts';
+import { isApplicationOwned } from '../../../core/rules/conversation-owner.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import {
   counter,
@@ -11,7 +15,7 @@ import {
   type Logger,
   type Metered,
   type MetricSample,
-} from '../../../core/observe.ts';
+} from '../../../core/monitoring/observe.ts';
 import type { Application, ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type {
   IdResolver,

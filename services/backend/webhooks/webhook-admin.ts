@@ -1,5 +1,5 @@
 /** Admin operations on webhooks. Repeating an operation has no effect and reports that it was already done. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { newId, parseId, type UserId } from '../../../core/ids.ts';

@@ -3,7 +3,7 @@
  * way, a slow or unavailable receiver does not block anything else, and its events stay queued.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { WEBHOOK_GROUP_PREFIX } from '../events/contract.ts';
 import { TopicFollower } from '../events/topic-follower.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 import type { AttemptResult } from './contract.ts';
 import { MemoryLedger, createWebhook } from './testing/memory-ledger.ts';

@@ -3,11 +3,11 @@
  * and does not block the others. During an outage, the circuit breaker lets single events through as
  * probes. After a day of failures the webhook is paused, and pending events stay queued.
  */
-import { BoundedMap } from '../../../core/bounded-map.ts';
-import { groupBy } from '../../../core/chunks.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
+import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Clock, Random } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { RENEW_MS } from '../../../platform/journal/contract.ts';
 import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
 import type { ContentCheck } from './content-check.ts';

@@ -3,7 +3,7 @@
  * payloads are also encrypted, with a per-webhook key that is deleted along with the webhook.
  */
 import { randomBytes } from 'node:crypto';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';

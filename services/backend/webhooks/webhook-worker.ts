@@ -4,8 +4,8 @@
  * ID.
  */
 import { msUntilNextPeriod, type Clock, type Random, type Timers } from '../../../core/clock.ts';
-import type { Logger, Metered, MetricSample } from '../../../core/observe.ts';
-import { counter, gauge } from '../../../core/observe.ts';
+import type { Logger, Metered, MetricSample } from '../../../core/monitoring/observe.ts';
+import { counter, gauge } from '../../../core/monitoring/observe.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
 import type { Topics } from '../events/topics.ts';
 import type { ApplicationFanout } from './application-fanout.ts';

@@ -1,9 +1,9 @@
 /** A node's webhook service (services/backend/webhooks). Handles the node's share of deliveries and provides the operator API. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { MetricSample } from '../../../core/observe.ts';
+import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';

@@ -1,5 +1,5 @@
 /** Finds the accounts of an export's people, and decides which of them a later import disables. */
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import { ignoreReason } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';

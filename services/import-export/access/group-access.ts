@@ -10,14 +10,14 @@ import {
   type Command,
   type NameClaim,
   type SendCommand,
-} from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+} from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ignoreReason } from '../../../core/errors.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../../core/ids.ts';
-import { isImportedName, setOriginTime } from '../../../core/origin-time.ts';
+import { isImportedName, setOriginTime } from '../../../core/commands/origin-time.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
-import { SYSTEM_USER } from '../../../core/system-user.ts';
+import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';

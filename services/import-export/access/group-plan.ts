@@ -2,7 +2,7 @@
  * Compares one imported group with its description in a later export. The group's log shows which access an import
  * granted, so this also works for the imports of earlier releases.
  */
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';
 import { IMPORT_BOT, type SourceConversation, type SourceMember } from '../contract.ts';

@@ -2,7 +2,7 @@
  * Ends the access that earlier imports granted and the export no longer does, and updates their groups' details, before
  * the import adds anything. It stores no plan, so an interrupted import compares again (docs/decisions/0143-later-imports-narrow-access.md).
  */
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';

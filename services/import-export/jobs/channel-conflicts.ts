@@ -1,6 +1,6 @@
 /** Finds the channels on this server that occupy the names of an export's channels. */
 import { sameBytes } from '../../../core/bytes.ts';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import {
   decodeId,
   encodeId,

@@ -5,7 +5,7 @@ import { MISSING_MESSAGE_CHOICES } from '../contract.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
-import { normalizeFileName } from '../../../core/file-name.ts';
+import { normalizeFileName } from '../../../core/rules/file-name.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_jobs_pb.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';

@@ -1,6 +1,6 @@
 /** Runs the import job in a child process while this node holds its lease, and deletes what a job leaves behind. */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { FileStore } from '../../media/ports.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
 import { Job as BackgroundJob } from '../../../platform/jobs/job.ts';

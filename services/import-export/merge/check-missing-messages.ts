@@ -1,8 +1,8 @@
 /** Stops an import before its first write if the operator must decide about messages that the export lacks. */
-import { REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, encodeId, parseId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import type { SourceConversation } from '../contract.ts';
 import type { ImportPort } from '../import-port.ts';
 import type { KeyResolver } from '../message-content.ts';

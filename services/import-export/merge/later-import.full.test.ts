@@ -3,8 +3,8 @@
 /** `ImportServer.import` also checks that the dry run predicts each report, and that a repeat writes nothing. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
-import { SYSTEM_USER } from '../../../core/system-user.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
+import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { ImportReport } from '../import-report.ts';
 import { ImportServer } from '../testing/import-server.ts';
 

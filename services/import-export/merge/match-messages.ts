@@ -2,7 +2,7 @@
  * Pairs an export's messages with the stored ones. A row's name has only the message's time and its position among the
  * messages of that time, and that position shifts when the source gains or loses one of them.
  */
-import { normalizeFileName } from '../../../core/file-name.ts';
+import { normalizeFileName } from '../../../core/rules/file-name.ts';
 import { buildContents, resolveKeys, type KeyResolver } from '../message-content.ts';
 import { SAME_TIME_MAX, type RowPosition } from '../row-names.ts';
 import type { PlacedMessage } from '../spool.ts';

@@ -1,5 +1,5 @@
 /** Pairs the files of an export's message with the stored attachments, by name and size, or else by path. */
-import { normalizeFileName } from '../../../core/file-name.ts';
+import { normalizeFileName } from '../../../core/rules/file-name.ts';
 import { encodeUuid } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { StoredFile } from '../../../proto/gen/parley/admin/v1/import_rows_pb.ts';

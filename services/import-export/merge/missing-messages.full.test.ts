@@ -3,7 +3,7 @@
 /** `ImportServer.import` also checks that the dry run predicts each report, and that a repeat writes nothing. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { ImportServer } from '../testing/import-server.ts';
 
 type Line = Readonly<Record<string, unknown>>;

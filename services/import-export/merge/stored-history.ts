@@ -3,7 +3,7 @@
  * it. It holds no text, and takes about 60 bytes per message and 16 per change.
  */
 import { hex } from '../../../core/bytes.ts';
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_rows_pb.ts';
 import type { ImportPort } from '../import-port.ts';

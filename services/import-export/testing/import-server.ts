@@ -5,12 +5,12 @@ import { FEATURES } from '../../../api/methods/features.ts';
 import { prepareSend } from '../../../api/messages/send.ts';
 import { TestNode } from '../../../broker/runtime/testing/test-node.ts';
 import { createQueryHandler } from '../../../broker/service/query-service.ts';
-import type { Command, SendCommand } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import type { Command, SendCommand } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, newRawId, parseId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { hashPayload } from '../../../core/payload-hash.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
+import { hashPayload } from '../../../core/commands/payload-hash.ts';
 import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import {
   createAdminCalls,

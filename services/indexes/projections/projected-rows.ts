@@ -1,5 +1,5 @@
 /** Converts a conversation, as reported by the broker, into table rows. */
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { decodeId, encodeUuid } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { LowestMark, StandingAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';

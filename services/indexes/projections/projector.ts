@@ -7,7 +7,7 @@
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type {
   Consumer,

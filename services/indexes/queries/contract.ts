@@ -1,5 +1,5 @@
 /** The record types and interfaces of the conversation index. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** The state of an application's conversation that queries can select. */

@@ -1,5 +1,5 @@
 /** A node's conversation index. It does no work until a backend has sent the installation's first query. */
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { migrate } from '../../../platform/database/migrate.ts';
 import type { Database } from '../../../platform/database/database.ts';

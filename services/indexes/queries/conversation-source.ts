@@ -1,6 +1,6 @@
 /** Reads the applications' conversations from the broker. */
-import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
-import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
+import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
 import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';

@@ -1,8 +1,8 @@
 /** Keeps the index current from this node's share of the journals and from the changes that backends make on this node. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Timer } from '../../../core/clock.ts';
-import { IdMap } from '../../../core/id-map.ts';
-import type { Logger } from '../../../core/observe.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';

@@ -1,7 +1,7 @@
 /** Collects the conversations that the journals report, and indexes each once per flush, however many messages it received. */
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import {
   RENEW_MS,
   type Consumer,

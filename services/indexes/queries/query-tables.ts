@@ -1,6 +1,6 @@
 /** Reads and writes the conversation index. Terms are stored as keyed hashes that include the application. */
 import { createHmac, hkdfSync } from 'node:crypto';
-import type { ApplicationId } from '../../../core/application.ts';
+import type { ApplicationId } from '../../../core/rules/application.ts';
 import { decodeUuid, encodeUuid } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { LEASE_MS } from '../../../platform/journal/contract.ts';

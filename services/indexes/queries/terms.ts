@@ -1,5 +1,5 @@
 /** Reduces a conversation and a filter to terms. A conversation matches if it has every term of the filter. */
-import { listCustomTerms, parseCustomFilter } from '../../../core/custom-filter.ts';
+import { listCustomTerms, parseCustomFilter } from '../../../core/rules/custom-filter.ts';
 import type { JsonObject } from '../../../proto/json-value.ts';
 
 interface Filterable {

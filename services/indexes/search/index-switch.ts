@@ -5,7 +5,7 @@
  */
 import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import { gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
+import { gauge, type Logger, type MetricSample } from '../../../core/monitoring/observe.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { type SearchIndex, INDEX_SWITCH_JOB } from './contract.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the indexer for this node's share of the shards of one index. */
 import { toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';

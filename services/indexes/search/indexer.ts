@@ -5,7 +5,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { sameBytes } from '../../../core/bytes.ts';
-import { groupBy, splitIntoChunks } from '../../../core/chunks.ts';
+import { groupBy, splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';

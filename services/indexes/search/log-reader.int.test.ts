@@ -6,7 +6,7 @@ import { ANA, buildMessage } from '../../../broker/runtime/testing/test-commands
 import { TEST_LIMITS, TestNode } from '../../../broker/runtime/testing/test-node.ts';
 import { queryStore } from '../../../broker/service/testing/query-store.ts';
 import { sameBytes } from '../../../core/bytes.ts';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import {
   directConversationRaw,
@@ -15,8 +15,8 @@ import {
   getSlot,
   splitRawIds,
 } from '../../../core/ids.ts';
-import { LOGGED_ALL_ROWS } from '../../../core/query.ts';
-import { BODY_KIND } from '../../../core/row.ts';
+import { LOGGED_ALL_ROWS } from '../../../core/wire/query.ts';
+import { BODY_KIND } from '../../../core/commands/row.ts';
 import { textMessage } from '../../../core/testing/search-cases.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';

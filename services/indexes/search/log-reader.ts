@@ -2,10 +2,10 @@
  * Reads the new messages of a shard's conversations from its log, so that one query covers them all. The log has rows as
  * they were sent, so a conversation must be read separately after an edit, a deletion or a gap.
  */
-import { IdMap } from '../../../core/id-map.ts';
+import { IdMap } from '../../../core/collections/id-map.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { isZero } from '../../../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, RowView, type BodyKind } from '../../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, RowView, type BodyKind } from '../../../core/commands/row.ts';
 import type { SearchQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { ShardChanges } from '../../../platform/journal/contract.ts';
 import { getCodec } from '../../../proto/codec.ts';

@@ -1,6 +1,6 @@
 /** A node's message search service. It populates the node's share of the index and serves queries from gateways. */
 import { hkdfSync } from 'node:crypto';
-import { counter, gauge, type MetricSample } from '../../../core/observe.ts';
+import { counter, gauge, type MetricSample } from '../../../core/monitoring/observe.ts';
 import type { Candidates, IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SearchPort } from '../../../api/routines/ports.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';

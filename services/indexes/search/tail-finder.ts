@@ -10,7 +10,7 @@ import {
   type TailReader,
 } from '../../../api/routines/search-parts.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
-import { groupBy } from '../../../core/chunks.ts';
+import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, getSlot, splitRawIds } from '../../../core/ids.ts';

@@ -42,7 +42,7 @@ import {
   type PieceStore,
   type ServeOptions,
 } from '../ports.ts';
-import { ProxyError } from '../../../core/diagnosis.ts';
+import { ProxyError } from '../../../core/monitoring/diagnosis.ts';
 import { parseS3Access } from '../../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../../platform/outbound/s3-client.ts';
 import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';

@@ -1,8 +1,8 @@
 /** Runs the scanner and the sender while email notifications are on, and handles unsubscribe links. */
 import type { UserGateways } from '../../../api/store-client/user-gateways.ts';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { NO_ID } from '../../../core/command.ts';
-import type { MetricSample } from '../../../core/observe.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
+import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import { DAY } from '../../../core/units.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import { Job } from '../../../platform/jobs/job.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { getApplication } from '../../../core/application.ts';
-import { REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { getApplication } from '../../../core/rules/application.ts';
+import { REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
 import { encodeId, encodeUuid } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import type { EmailRecipient } from './contract.ts';
 import { fetchSection, type SectionSources } from './email-sections.ts';
 

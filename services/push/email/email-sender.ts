@@ -1,7 +1,7 @@
 /** Sends each due user one email. Messages stay in the store until the mail server accepts them, or keeps refusing the address. */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { counter, type Logger, type MetricSample } from '../../../core/observe.ts';
+import { counter, type Logger, type MetricSample } from '../../../core/monitoring/observe.ts';
 import { isQuietTime } from '../../../core/portable/messages/quiet-time.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';

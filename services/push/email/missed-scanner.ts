@@ -2,9 +2,9 @@
  * Follows the journals, and stores the DMs and mentions that are still unread after the delay. Until then, only each
  * conversation's range of new rows waits in memory, and the saved position stays before that range.
  */
-import { splitIntoChunks } from '../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { NO_ID } from '../../../core/command.ts';
+import { NO_ID } from '../../../core/commands/command.ts';
 import { encodeId, encodeUuid } from '../../../core/ids.ts';
 import { countsAsMention } from '../../../core/portable/messages/mention-entities.ts';
 import { isDirectMessage } from '../../../core/portable/messages/notification-rules.ts';

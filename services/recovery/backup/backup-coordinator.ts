@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { BackupStatus } from '../../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';

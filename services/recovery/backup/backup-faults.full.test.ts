@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
 import { BackupKey } from './backup-key.ts';
 import type { BackupNode } from './backup-node.ts';

@@ -1,5 +1,5 @@
 /** The interface between backups and the node whose data they copy or restore. The server implements it. */
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';

@@ -1,6 +1,6 @@
 /** Starts a node's backups and tests one at a time, in turn with the other nodes. Operators' requests precede the schedule. */
 import { randomUUID } from 'node:crypto';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { MINUTE } from '../../../core/units.ts';

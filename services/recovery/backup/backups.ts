@@ -5,10 +5,10 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BoundedMap } from '../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { splitRawIds } from '../../../core/ids.ts';
-import type { Logger, MetricSample } from '../../../core/observe.ts';
+import type { Logger, MetricSample } from '../../../core/monitoring/observe.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import {
   areBackupsDeclined,

@@ -2,7 +2,7 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { scanStubs } from '../../../broker/runtime/archive/stub-scan.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { MIB } from '../../../core/units.ts';
 import type { OpenedStubs } from './archive-pages.ts';
 import { STORE } from './data-files.ts';

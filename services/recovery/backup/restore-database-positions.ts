@@ -1,5 +1,5 @@
 /** Fits the log positions in PostgreSQL to logs that have begun a new epoch, possibly with fewer shards. */
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 import { runTransaction } from '../../../platform/database/migrate.ts';
 import { listExistingTables } from '../inventory/tables.ts';

@@ -3,7 +3,7 @@
  * commits after the files are written, so an interrupted restore can be repeated.
  */
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { MIGRATION_LOCK, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';

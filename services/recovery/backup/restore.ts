@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } 
 import { join } from 'node:path';
 import { hex } from '../../../core/bytes.ts';
 import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { ARCHIVE_MARKER } from '../../../storage-engine/contract.ts';
 import { syncDirectory } from '../../../storage-engine/exclusive-file.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { ARCHIVE_MARKER } from '../../../storage-engine/contract.ts';
 import { syncDirectory } from '../../../storage-engine/exclusive-file.ts';
 import type { BackupNode, StoreAssembly } from './backup-node.ts';

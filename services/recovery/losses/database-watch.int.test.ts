@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import type { Row, Statement } from '../../../platform/database/database.ts';
 import { DatabaseWatch } from './database-watch.ts';
 import { KnownWrites } from './known-writes.ts';

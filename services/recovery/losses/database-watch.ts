@@ -1,5 +1,5 @@
 /** Counts this node's writes, and notices a database that lacks writes that the node has seen. */
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { getPollStride } from '../../../platform/database/poll-stride.ts';
 import {

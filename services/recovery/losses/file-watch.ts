@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeUuid } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { listLosses, recordLoss, withdrawLoss, type Loss } from '../inventory/losses.ts';
 import { toRecordedFiles } from '../inventory/recorded-files.ts';

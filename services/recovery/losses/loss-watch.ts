@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';

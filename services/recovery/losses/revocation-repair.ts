@@ -3,8 +3,8 @@
  * and another continues from its position if it stops. Every step is idempotent.
  */
 import { decodeUuid, encodeId, encodeUuid } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { SYSTEM_USER } from '../../../core/system-user.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';

@@ -3,7 +3,7 @@
  * These comparisons form a ring, so they cover the cluster with one call per node.
  */
 import { randomUUID } from 'node:crypto';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Trouble } from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';

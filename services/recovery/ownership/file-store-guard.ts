@@ -1,6 +1,6 @@
 /** Keeps a node from using a file store that does not belong to its cluster. */
 import { toErrorMessage } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import {
   readDatabaseOwner,

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { REAL_RANDOM } from '../../../platform/system/real-time.ts';
 import { Secret } from '../../../platform/system/secret.ts';
 import { openKeyFile } from '../../../storage-engine/key-file.ts';

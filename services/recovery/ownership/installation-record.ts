@@ -8,7 +8,7 @@ import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '../../../core/bytes.ts';
 import { getErrorCode, retryError, toErrorMessage } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { getBackupDestination } from '../../../platform/config/backup-destination.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 import { isUnused } from '../../../platform/data-directory/data-directory.ts';

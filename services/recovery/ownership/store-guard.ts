@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toErrorMessage, retryError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { readDatabaseOwner, updateDatabaseOwner } from '../inventory/ownership.ts';
 import type { FileRef, FileStore, ProbedStore } from '../../media/ports.ts';

@@ -1,7 +1,7 @@
 /** Notifies admins, in batches, about waiting sign-ups, open reports, lasting SSO locks, suspended tokens and webhooks, and full storage. */
-import { groupBy } from '../../../core/chunks.ts';
+import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import {

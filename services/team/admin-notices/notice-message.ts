@@ -4,7 +4,7 @@ import { resolveCaller } from '../../../api/methods/caller.ts';
 import { utf8 } from '../../../core/bytes.ts';
 import { ignoreReason } from '../../../core/errors.ts';
 import { encodeUuid, hashTo16Bytes } from '../../../core/ids.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { StorageSpace } from '../../media/storage-space.ts';

@@ -1,6 +1,6 @@
 /** Calls an OpenAI-compatible chat completions endpoint. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { diagnoseTimeout, type Diagnosis } from '../../../core/diagnosis.ts';
+import { diagnoseTimeout, type Diagnosis } from '../../../core/monitoring/diagnosis.ts';
 import { createHistory } from '../../../core/model-stream/reasoning-filter.ts';
 import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
 import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';

@@ -1,5 +1,5 @@
 /** Classifies a model endpoint's failures. The endpoint's own message is never reported, because it can quote messages or the key. */
-import { diagnoseNetworkError, type Diagnosis } from '../../../core/diagnosis.ts';
+import { diagnoseNetworkError, type Diagnosis } from '../../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../../core/errors.ts';
 
 const FAILURES = {

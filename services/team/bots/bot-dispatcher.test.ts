@@ -4,7 +4,7 @@ import { hex } from '../../../core/bytes.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { listStalls } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';

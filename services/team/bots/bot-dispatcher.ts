@@ -4,7 +4,7 @@
  * pending for them.
  */
 import { hex, sameBytes } from '../../../core/bytes.ts';
-import { gauge, type MetricSample } from '../../../core/observe.ts';
+import { gauge, type MetricSample } from '../../../core/monitoring/observe.ts';
 import { ignoreQuarantined } from '../../../core/quarantine-error.ts';
 import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
 import { runEach } from '../../../platform/jobs/run-each.ts';

@@ -15,7 +15,7 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import type { Call } from './call-state.ts';
-import type { QueryMethod } from '../../../core/query.ts';
+import type { QueryMethod } from '../../../core/wire/query.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
 import {
   type RoutineDependencies,

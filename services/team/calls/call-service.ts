@@ -2,7 +2,7 @@
 import type { Timers } from '../../../core/clock.ts';
 import { getReasonRule, ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, splitRawIds } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import { CALL_RULES } from '../../../api/validation/call-rules.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';

@@ -1,6 +1,6 @@
 /** A call's state and its transitions, as pure functions. */
 import { ParleyError } from '../../../core/errors.ts';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { CallState } from '../../../proto/gen/parley/client/v1/calls_pb.ts';
 

@@ -4,7 +4,11 @@ import { createSocket } from 'node:dgram';
 import { type EventEmitter, on, once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { type Diagnosis, diagnoseNetworkError, diagnoseTimeout } from '../../../core/diagnosis.ts';
+import {
+  type Diagnosis,
+  diagnoseNetworkError,
+  diagnoseTimeout,
+} from '../../../core/monitoring/diagnosis.ts';
 import type { Secret } from '../../../platform/system/secret.ts';
 import { encodeStunRequest, readStunResponse, type StunAttribute } from './stun-message.ts';
 import { createTurnCredential, type TurnCredential } from './turn-credential.ts';

@@ -6,7 +6,7 @@ import type {
   NameReservation,
   WantedName,
 } from '../../../api/routines/channel-operations.ts';
-import { toChannelNameKey } from '../../../core/channel-rules.ts';
+import { toChannelNameKey } from '../../../core/rules/channel-rules.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, encodeUuid, groupConversationRaw, newRawId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { Statement } from '../../../platform/database/database.ts';
 import { listStalls } from '../../../platform/jobs/job.ts';

@@ -1,11 +1,11 @@
 /** Lets server admins choose the default channels, and adds each new user to them once. */
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import type { Timers } from '../../../core/clock.ts';
-import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
-import { encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
+import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import type { Plain } from '../../../proto/codec.ts';

@@ -1,5 +1,5 @@
 /** Builds a user's Activity list on demand from the broker. Nothing is stored. */
-import { groupBy } from '../../../core/chunks.ts';
+import { groupBy } from '../../../core/collections/chunks.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';

@@ -3,7 +3,7 @@ import { utf8 } from '../../../core/bytes.ts';
 import { CLOCK_CORRECTION_MS_MIN, type Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeUuid, hashTo16Bytes, parseId } from '../../../core/ids.ts';
-import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../../core/rules/schedule-outbox.ts';
 import { DAY } from '../../../core/units.ts';
 import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';
 import { type Claim, type LaneItem, LEASE_MS, type ScheduleTable } from './schedule-table.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
+import { BUILT_IN, newApplicationUser } from '../../../core/rules/application.ts';
 import { text } from '../../../core/bytes.ts';
-import { SendView } from '../../../core/command.ts';
+import { SendView } from '../../../core/commands/command.ts';
 import { isReason, ParleyError } from '../../../core/errors.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
-import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import { sendItem } from './item-sender.ts';

@@ -8,8 +8,8 @@ import {
   TRANSIENT_REASONS,
 } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
-import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
-import { getSystemUser } from '../../../core/system-user.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../../core/rules/schedule-outbox.ts';
+import { getSystemUser } from '../../../core/rules/system-user.ts';
 import { type Caller, resolveCaller } from '../../../api/methods/caller.ts';
 import { perform, type Routine } from '../../../api/routines/routine.ts';
 import {
@@ -36,7 +36,7 @@ import {
 import { requireApplication } from '../../../api/roles/confinement.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
 import { authorizeSend, type SendPolicyContext } from '../../../api/messages/send-policy.ts';
-import { getApplicationOfId } from '../../../core/application.ts';
+import { getApplicationOfId } from '../../../core/rules/application.ts';
 import type { SpamContext } from '../../../api/spam/outreach.ts';
 import {
   type RoutineDependencies,

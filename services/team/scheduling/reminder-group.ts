@@ -1,8 +1,8 @@
 /** Reminders and failure notices are system messages in a group whose only member is the user. */
-import { COMMAND_KIND } from '../../../core/command.ts';
-import { ROLE } from '../../../core/facts.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
+import { ROLE } from '../../../core/commands/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import { toSingleLine, truncate } from '../../../core/portable/text/text-cleanup.ts';
 import { formatConversationLink } from '../../../core/portable/messages/conversation-link.ts';
 import type { Content } from '../../../api/methods/contract.ts';
@@ -10,8 +10,8 @@ import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';
 import type { Claim } from './schedule-table.ts';
-import { getApplicationOfId } from '../../../core/application.ts';
-import { REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { getApplicationOfId } from '../../../core/rules/application.ts';
+import { REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
 
 const CAUSE_LENGTH_MAX = 500;
 

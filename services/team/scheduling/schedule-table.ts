@@ -1,8 +1,8 @@
 /** Reads and writes the `scheduled_items` table. Every state change is one conditional statement. */
 import { randomUUID } from 'node:crypto';
-import { ACCOUNT_STATES, type AccountState } from '../../../core/account-state.ts';
+import { ACCOUNT_STATES, type AccountState } from '../../../core/rules/account-state.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { getMessageMediaIds } from '../../../core/message-media.ts';
+import { getMessageMediaIds } from '../../../core/rules/message-media.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/schedule_pb.ts';

@@ -1,7 +1,7 @@
 /** Claims due items and records their outcomes. Every node runs a worker. */
 import type { Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { QueueJob } from '../../../platform/jobs/queue-job.ts';

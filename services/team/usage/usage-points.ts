@@ -1,5 +1,5 @@
 /** Combines the samples of all nodes into the points of a plot. */
-import { DELAY_BOUNDS_S } from '../../../core/histogram.ts';
+import { DELAY_BOUNDS_S } from '../../../core/monitoring/histogram.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { UsagePoint } from '../../../proto/gen/parley/admin/v1/workspace_pb.ts';
 

@@ -1,6 +1,6 @@
 /** The limits and validation of user groups. */
 import { ParleyError } from '../../../core/errors.ts';
-import { USERNAME_PATTERN } from '../../../core/field-limits.ts';
+import { USERNAME_PATTERN } from '../../../core/rules/field-limits.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
 import { MENTIONS_MAX } from '../../../api/validation/limits.ts';

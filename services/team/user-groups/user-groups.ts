@@ -1,9 +1,9 @@
 /** Serves user groups to clients and to the send path, and keeps SSO-linked groups in sync. */
-import { BUILT_IN } from '../../../core/application.ts';
+import { BUILT_IN } from '../../../core/rules/application.ts';
 import { sameBytes } from '../../../core/bytes.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
-import { getSystemUser } from '../../../core/system-user.ts';
+import type { Logger } from '../../../core/monitoring/observe.ts';
+import { getSystemUser } from '../../../core/rules/system-user.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import type { Caller } from '../../../api/methods/caller.ts';

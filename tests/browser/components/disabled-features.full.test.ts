@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';
-import { CHAT_FEATURES } from '../../../core/permissions.ts';
+import { CHAT_FEATURES } from '../../../core/rules/permissions.ts';
 import { openBrowser } from '../browser.ts';
 import { HostSite } from '../host-site.ts';
 import { HostPage, STRICT_HOST } from './strict-host.ts';

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { DirectoryMachine } from '../../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../../broker/conversation/machine.ts';
-import { commandKey, commandKind } from '../../../core/command.ts';
+import { commandKey, commandKind } from '../../../core/commands/command.ts';
 import { encodeId, getSlot } from '../../../core/ids.ts';
 
 // The patches below apply to source modules, not to their copies in a bundle.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { PAGE_MAX } from '../../../api/validation/limits.ts';
-import { BATCH_ITEMS_MAX } from '../../../core/field-limits.ts';
+import { BATCH_ITEMS_MAX } from '../../../core/rules/field-limits.ts';
 import { MIB } from '../../../core/units.ts';
 import { createGroup, fetchFile } from '../../limits/backend-sweeps.ts';
 import { createList, createText } from '../../limits/sized-input.ts';

@@ -1,6 +1,6 @@
 /** Each item is a conversation with one row. */
 import { encodeId, newRawId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 import { BotLane } from '../../../services/team/bots/bot-lane.ts';
 import type { Driver, Scenario } from '../failure-contract.ts';

@@ -1,5 +1,5 @@
 /** Drives the processing of uploads against a failing virus scanner or file store. */
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import type { Queue } from '../../../platform/jobs/queue-job.ts';
 import { ProbedService } from '../../../platform/outbound/probed-service.ts';
 import type { MediaClaim, MediaRow } from '../../../services/media/media-tables.ts';

@@ -1,5 +1,5 @@
 /** The queue is in memory. tests/system/accounts/claims.full.test.ts checks the same behavior in PostgreSQL. */
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
 import type { PgInviteQueue } from '../../../services/accounts/identity/adapters/pg-invite-queue.ts';
 import { MAIL_INTERVAL_MS } from '../../../services/accounts/identity/claims.ts';

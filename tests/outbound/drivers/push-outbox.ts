@@ -1,6 +1,6 @@
 /** Runs a push provider behind the real outbox and sender. The driver takes the place of the worker and its table. */
 import { setImmediate } from 'node:timers/promises';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import type { Provider, PushTarget } from '../../../services/push/contract.ts';
 import { TEST_MESSAGE } from '../../../services/push/notice-text.ts';
 import { Outbox, type OutboxOptions } from '../../../services/push/outbox.ts';

@@ -1,6 +1,6 @@
 /** The hook has no queue, so the driver retries as a client does. A bad item makes the hook time out. */
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { Secret } from '../../../platform/system/secret.ts';
 import { SendHook, type HookRequest } from '../../../services/backend/webhooks/send-hook.ts';
 import type { Driver, ItemState, Scenario } from '../failure-contract.ts';

@@ -1,4 +1,4 @@
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import {
   createWebhook,
   MemoryLedger,

@@ -1,8 +1,8 @@
 /** Refreshes during a database outage and after a failover, with a real identity service and the broker's account directory. */
 import assert from 'node:assert/strict';
 import { Directory } from '../../../broker/account/directory.ts';
-import { COMMAND_KIND } from '../../../core/command.ts';
-import { decodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
+import { decodeCommand } from '../../../core/commands/command-codec.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { newRawId, parseId } from '../../../core/ids.ts';
 import {

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { startAccounts, type Accounts } from '../../../server/accounts/accounts.ts';
 import { defaultConfig } from '../../../server/testing/default-config.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'mocha';
 import { LiveSettings } from '../../../admin/live-settings.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import type { ConfigOrigins } from '../../../platform/config/config.ts';
 import { PgSettings } from '../../../platform/config/pg-settings.ts';
 import { runShortTransaction } from '../../../platform/database/migrate.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
 import { encodeId } from '../../../core/ids.ts';
-import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { Backend } from '../server-api/backend.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';

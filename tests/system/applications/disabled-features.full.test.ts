@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
-import { CHAT_FEATURES, PERMISSIONS } from '../../../core/permissions.ts';
+import { CHAT_FEATURES, PERMISSIONS } from '../../../core/rules/permissions.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { TestClient } from '../../../gateways/testing/test-client.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';

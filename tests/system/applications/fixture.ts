@@ -1,8 +1,8 @@
 /** A real server with applications, their backends and users, and workspace accounts. */
 import assert from 'node:assert/strict';
-import { BUILT_IN_NAME, type ApplicationId } from '../../../core/application.ts';
+import { BUILT_IN_NAME, type ApplicationId } from '../../../core/rules/application.ts';
 import type { UserId } from '../../../core/ids.ts';
-import { ANY, type Permission } from '../../../core/permissions.ts';
+import { ANY, type Permission } from '../../../core/rules/permissions.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { UpdateApplicationRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { createAdminCalls, type AdminCalls } from '../../../platform/service/admin-calls.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { after, before, describe, it } from 'mocha';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { ImportReport } from '../../../services/import-export/import-report.ts';

@@ -1,4 +1,4 @@
-// @covers services/indexes/queries services/backend/server-api core/custom-filter.ts
+// @covers services/indexes/queries services/backend/server-api core/rules/custom-filter.ts
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { queryEmbedded } from '../../harness/written-rows.ts';

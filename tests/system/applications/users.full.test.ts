@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { decodeJwt, SignJWT } from 'jose';
 import { after, before, describe, it } from 'mocha';
-import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
+import { BUILT_IN, getApplicationOfId } from '../../../core/rules/application.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { Tokens } from '../../../services/accounts/identity/contract.ts';

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { findEventLosses } from '../../../admin/health/event-loss-probe.ts';
 import { newId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { DAY } from '../../../core/units.ts';
 import { Database } from '../../../platform/database/database.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { getCodec } from '../../../proto/codec.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { decodeUuid, encodeUuid, newRawId } from '../../../core/ids.ts';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { mp4WithLocation } from '../../../core/testing/geotagged.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { CreateMediaRequestSchema } from '../../../proto/gen/parley/client/v1/media_pb.ts';

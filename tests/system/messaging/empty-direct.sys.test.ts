@@ -2,7 +2,7 @@
 /** The gateway answers for a DM that has no messages, because the store does not have it yet. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { USER_IDS_MAX } from '../../../core/field-limits.ts';
+import { USER_IDS_MAX } from '../../../core/rules/field-limits.ts';
 import { useSharedServer } from '../conformance/shared-server.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { afterEach, it } from 'mocha';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { ApplicationsFixture, TestUser } from '../applications/fixture.ts';
 import { openReader } from '../../harness/users/preview-reader.ts';

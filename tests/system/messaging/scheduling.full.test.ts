@@ -10,7 +10,7 @@ import { type Message, parseReminder, type ScheduledItem } from '@parley/sdk';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { encodeId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
 import { toUuid } from '../../../platform/database/rows.ts';

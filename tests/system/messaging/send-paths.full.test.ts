@@ -10,7 +10,7 @@ import { createClient, type Client } from '@connectrpc/connect';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { after, before, describe, it } from 'mocha';
 import { encodeId } from '../../../core/ids.ts';
-import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { deriveKeyedGroup } from '../../../core/rules/system-user.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { TestClient } from '../../../gateways/testing/test-client.ts';

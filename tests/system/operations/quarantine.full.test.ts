@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { COMMAND_KIND } from '../../../core/command.ts';
+import { COMMAND_KIND } from '../../../core/commands/command.ts';
 import { getSlot, parseId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';

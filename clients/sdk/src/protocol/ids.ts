@@ -72,7 +72,7 @@ export function isInNamedApplication(userId: UserId): boolean {
   return user?.[0] === 0xa0 && user[1] === 0 && user[6] === 0x70 && user[7] === 0;
 }
 
-/** Returns the ID of the group that has this key in the user's application. It must match core/system-user.ts. */
+/** Returns the ID of the group that has this key in the user's application. It must match core/rules/system-user.ts. */
 export function keyedConversationId(member: UserId, key: string): ConversationId {
   const user = decodeUserId(member);
   const backend = decodeUserId(SYSTEM_USER_ID);

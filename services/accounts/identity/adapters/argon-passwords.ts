@@ -3,7 +3,7 @@
  * can trigger one. Threads are started on demand and exit when idle, so they do not use any memory between sign-ins.
  */
 import { Worker } from 'node:worker_threads';
-import { FairPool } from '../../../../core/fair-pool.ts';
+import { FairPool } from '../../../../core/concurrency/fair-pool.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { resolveThreadFile, SMALL_HEAP } from '../../../../core/thread-file.ts';
 import type { PasswordHasher } from '../ports.ts';

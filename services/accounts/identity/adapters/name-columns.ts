@@ -3,7 +3,7 @@
  * lookup. Each hash represents one name prefix, so someone who only has access to the database can see which users
  * share a prefix and how long it is, but not what it is.
  */
-import { BUILT_IN, type ApplicationId } from '../../../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../../../core/rules/application.ts';
 import { invariant } from '../../../../core/invariant.ts';
 import { matchesName, splitQuery } from '../../../../core/portable/search/name-search.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';

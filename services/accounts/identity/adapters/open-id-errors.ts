@@ -6,7 +6,7 @@ import {
   diagnoseTimeout,
   ProxyError,
   type Diagnosis,
-} from '../../../../core/diagnosis.ts';
+} from '../../../../core/monitoring/diagnosis.ts';
 
 const DESCRIPTION_CHARS_MAX = 300;
 const CHECK_CLIENT =

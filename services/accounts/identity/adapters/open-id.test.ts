@@ -1,7 +1,7 @@
 /** Tests complete sign-ins against in-memory providers. Each profile cites the documentation that it is based on. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../../core/monitoring/observe.ts';
 import type { ProviderUser } from '../sign-in/provider.ts';
 import { OpenIdProvider, type OpenIdSettings } from './open-id.ts';
 

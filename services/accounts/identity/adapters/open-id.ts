@@ -4,9 +4,9 @@
  */
 import * as client from 'openid-client';
 import type { Clock } from '../../../../core/clock.ts';
-import type { Diagnosis } from '../../../../core/diagnosis.ts';
+import type { Diagnosis } from '../../../../core/monitoring/diagnosis.ts';
 import { toParleyError, ParleyError } from '../../../../core/errors.ts';
-import type { Logger } from '../../../../core/observe.ts';
+import type { Logger } from '../../../../core/monitoring/observe.ts';
 import {
   OfflineAccessError,
   type CheckedProvider,

@@ -1,8 +1,8 @@
 /** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
-import { ACCOUNT_STATES, type AccountState } from '../../../../core/account-state.ts';
+import { ACCOUNT_STATES, type AccountState } from '../../../../core/rules/account-state.ts';
 import { broadenQuery } from '../../../../core/portable/search/name-search.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import type { UserNames } from '../../../../core/indexed-name.ts';
+import type { UserNames } from '../../../../core/rules/indexed-name.ts';
 import { buildAccountState } from '../account-state.ts';
 import type { DisabledFilter, Seen } from '../contract.ts';
 import type { AccountRow, InsertOutcome, ProfileWrite } from '../ports.ts';

@@ -2,7 +2,7 @@
  * PostgreSQL queries for the admin commands. List methods return up to `limit` items following the key `after` ('' to
  * start from the beginning).
  */
-import { BUILT_IN, BUILT_IN_NAME } from '../../../../core/application.ts';
+import { BUILT_IN, BUILT_IN_NAME } from '../../../../core/rules/application.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
 import { respellName } from '../../../../core/portable/search/name-search.ts';
 import { LOCKED_LINKS } from '../account-state.ts';

@@ -1,5 +1,5 @@
 /** Finds an application's users by the keyed hashes of their terms (user-filter.ts). */
-import { newApplicationUser, type ApplicationId } from '../../../../core/application.ts';
+import { newApplicationUser, type ApplicationId } from '../../../../core/rules/application.ts';
 import { encodeUuid } from '../../../../core/ids.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';

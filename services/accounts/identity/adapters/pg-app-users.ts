@@ -1,5 +1,5 @@
 /** Stores an application's users in PostgreSQL. Batches lock rows in key order, so that two batches cannot deadlock. */
-import { getApplicationOfId, type ApplicationId } from '../../../../core/application.ts';
+import { getApplicationOfId, type ApplicationId } from '../../../../core/rules/application.ts';
 import type { DeviceId, SessionId, UserId } from '../../../../core/ids.ts';
 import type { Database, Row, Statement, Value } from '../../../../platform/database/database.ts';
 import { runShortTransaction } from '../../../../platform/database/migrate.ts';

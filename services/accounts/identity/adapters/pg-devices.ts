@@ -1,5 +1,5 @@
 /** Stores devices in PostgreSQL. */
-import { ACCOUNT_PAGE_SIZE } from '../../../../core/field-limits.ts';
+import { ACCOUNT_PAGE_SIZE } from '../../../../core/rules/field-limits.ts';
 import type { DeviceId, UserId } from '../../../../core/ids.ts';
 import type { DeviceRow } from '../ports.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
@@ -27,7 +27,7 @@ import {
   toPositionValues,
 } from '../../../../platform/database/rows.ts';
 import type { NameEncryption } from './name-encryption.ts';
-import type { TimePosition } from '../../../../core/time-pages.ts';
+import type { TimePosition } from '../../../../core/paging/time-pages.ts';
 
 const COLUMNS = `device_id, user_id, name, platform, sealed, created_at, updated_at, last_seen_at,
   version, push_provider, push_token, push_sealed, push_preview, ${PUSH_SESSION} as session_id,

@@ -1,8 +1,8 @@
 /** Erases accounts from PostgreSQL and keeps a record of each erasure. */
 import type { OnDisabled } from '../ports.ts';
-import { getApplicationOfId } from '../../../../core/application.ts';
+import { getApplicationOfId } from '../../../../core/rules/application.ts';
 import { encodeUuid, type UserId } from '../../../../core/ids.ts';
-import { getSystemUser } from '../../../../core/system-user.ts';
+import { getSystemUser } from '../../../../core/rules/system-user.ts';
 import {
   PROFILE_PART,
   TRACES_AGAIN_MS,

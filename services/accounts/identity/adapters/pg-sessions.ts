@@ -2,7 +2,7 @@
  * Stores sessions and their revocations in PostgreSQL. A revocation takes effect as soon as its row is written.
  * Publishing it is a separate step.
  */
-import { ACCOUNT_PAGE_SIZE } from '../../../../core/field-limits.ts';
+import { ACCOUNT_PAGE_SIZE } from '../../../../core/rules/field-limits.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow } from '../ports.ts';
@@ -20,7 +20,7 @@ import {
   orderFromPosition,
   toPositionValues,
 } from '../../../../platform/database/rows.ts';
-import type { TimePosition } from '../../../../core/time-pages.ts';
+import type { TimePosition } from '../../../../core/paging/time-pages.ts';
 import { CallBatcher } from '../../../../platform/database/call-batcher.ts';
 
 const ROTATIONS_MAX = 25;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../../core/monitoring/observe.ts';
 import { withSilentListener } from '../../../../core/testing/silent-listener.ts';
 import type { MailError, MailFailure } from '../sign-in/email.ts';
 import { SmtpMailer } from './smtp-mailer.ts';

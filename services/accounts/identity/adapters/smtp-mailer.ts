@@ -9,9 +9,9 @@ import {
   diagnoseNetworkError,
   diagnoseTimeout,
   type Diagnosis,
-} from '../../../../core/diagnosis.ts';
+} from '../../../../core/monitoring/diagnosis.ts';
 import { ParleyError } from '../../../../core/errors.ts';
-import type { Logger } from '../../../../core/observe.ts';
+import type { Logger } from '../../../../core/monitoring/observe.ts';
 import { allowsCleartext } from '../../../../platform/config/store-tls.ts';
 import { MailError, type Email, type MailFailure, type Mailer } from '../sign-in/email.ts';
 

@@ -1,9 +1,9 @@
 /** The format of external IDs, and the restriction on accounts that have one. */
-import { BUILT_IN_NAME, getApplicationOfId } from '../../../../core/application.ts';
+import { BUILT_IN_NAME, getApplicationOfId } from '../../../../core/rules/application.ts';
 import { ParleyError, fieldError } from '../../../../core/errors.ts';
-import { APP_ROLE_PATTERN, KEY_LENGTH_MAX } from '../../../../core/field-limits.ts';
+import { APP_ROLE_PATTERN, KEY_LENGTH_MAX } from '../../../../core/rules/field-limits.ts';
 import { decodeId, type UserId } from '../../../../core/ids.ts';
-import { DEFAULT_ROLE } from '../../../../core/permissions.ts';
+import { DEFAULT_ROLE } from '../../../../core/rules/permissions.ts';
 import { countCodePoints } from '../../../../core/portable/text/text-cleanup.ts';
 import type { Application } from '../../applications/contract.ts';
 import { parseUserId } from '../new-ids.ts';

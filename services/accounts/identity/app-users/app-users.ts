@@ -1,12 +1,16 @@
 /** Creates, signs in and deletes the users that an application manages under its own IDs (external IDs). */
 import { isDeepStrictEqual } from 'node:util';
-import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../../../../core/application.ts';
+import {
+  BUILT_IN,
+  getApplicationOfId,
+  type ApplicationId,
+} from '../../../../core/rules/application.ts';
 import type { Clock } from '../../../../core/clock.ts';
-import { isOrWasAppUser } from '../../../../core/conversation-owner.ts';
+import { isOrWasAppUser } from '../../../../core/rules/conversation-owner.ts';
 import { ParleyError, toParleyError } from '../../../../core/errors.ts';
 import { decodeId, type UserId } from '../../../../core/ids.ts';
 import { invariant } from '../../../../core/invariant.ts';
-import { DEFAULT_ROLE } from '../../../../core/permissions.ts';
+import { DEFAULT_ROLE } from '../../../../core/rules/permissions.ts';
 import type { AccountEraser } from '../account-eraser.ts';
 import { buildAccountRow } from '../accounts.ts';
 import type { PgStores } from '../adapters/pg-stores.ts';

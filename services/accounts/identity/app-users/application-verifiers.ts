@@ -1,7 +1,7 @@
 /** Selects the JWT verifier of an application. Verifiers are created on first use, so an idle application has none. */
 import { isDeepStrictEqual } from 'node:util';
-import { BUILT_IN, type ApplicationId } from '../../../../core/application.ts';
-import { BoundedMap } from '../../../../core/bounded-map.ts';
+import { BUILT_IN, type ApplicationId } from '../../../../core/rules/application.ts';
+import { BoundedMap } from '../../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import type { Application, ApplicationDirectory } from '../../applications/contract.ts';

@@ -1,8 +1,12 @@
 /** Decides which users can know of each other: those in the same application, and its users and admitted staff. */
-import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../../../../core/application.ts';
-import { BoundedMap } from '../../../../core/bounded-map.ts';
+import {
+  BUILT_IN,
+  getApplicationOfId,
+  type ApplicationId,
+} from '../../../../core/rules/application.ts';
+import { BoundedMap } from '../../../../core/collections/bounded-map.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import { SYSTEM_USER_ID } from '../../../../core/system-user.ts';
+import { SYSTEM_USER_ID } from '../../../../core/rules/system-user.ts';
 import type { ApplicationDirectory } from '../../applications/contract.ts';
 import type { PgAccounts } from '../adapters/pg-accounts.ts';
 import { ANONYMOUS_CALLER } from '../nobody.ts';

@@ -1,5 +1,5 @@
 /** Filters for an application's users. The index stores hashes of the terms, so their format must never change. */
-import { listCustomTerms } from '../../../../core/custom-filter.ts';
+import { listCustomTerms } from '../../../../core/rules/custom-filter.ts';
 import { splitName, splitQuery } from '../../../../core/portable/search/name-search.ts';
 import { getCustomField } from '../profiles.ts';
 import { getAppRole } from './app-user-rules.ts';

@@ -1,7 +1,7 @@
 /** Checks every SSO user with the identity provider in the background (docs/decisions/0140-sso-follows-the-provider.md). */
 import type { Clock, Timers } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
-import type { Logger } from '../../../../core/observe.ts';
+import type { Logger } from '../../../../core/monitoring/observe.ts';
 import { DAY, MINUTE } from '../../../../core/units.ts';
 import type { Config } from '../../../../platform/config/config-table.ts';
 import type { Job } from '../../../../platform/jobs/job.ts';

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../../core/errors.ts';
-import { FACTOR_KINDS } from '../../../../core/field-limits.ts';
+import { FACTOR_KINDS } from '../../../../core/rules/field-limits.ts';
 import { normalizeCode } from '../../../../core/portable/text/typed-input.ts';
 import type { PgFactors, FactorRow } from '../adapters/pg-factors.ts';
 import type { Caller, Origin } from '../contract.ts';

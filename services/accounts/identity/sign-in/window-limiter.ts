@@ -2,7 +2,7 @@
  * Rate-limits infrequent actions, such as triggering emails. Counters are kept in memory on each node. The number of
  * counters is limited, and the oldest are evicted first.
  */
-import { BoundedMap } from '../../../../core/bounded-map.ts';
+import { BoundedMap } from '../../../../core/collections/bounded-map.ts';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 

@@ -1,6 +1,6 @@
 /** The index format in OpenSearch: the mapping, the documents and the query that finds them. */
 import type { SearchPosition } from '../../../../api/routines/search-parts.ts';
-import { splitIntoChunks } from '../../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../../core/collections/chunks.ts';
 import { encodeUuid, splitRawIds } from '../../../../core/ids.ts';
 import type { IndexedPart, PartMatch, SearchScope } from '../contract.ts';
 import type { TokenQuery } from '../tokens.ts';

@@ -4,7 +4,7 @@
  * cannot leave a gap in the current one.
  */
 import { wrapError, type ParleyError } from '../../../../core/errors.ts';
-import { gauge, type MetricSample } from '../../../../core/observe.ts';
+import { gauge, type MetricSample } from '../../../../core/monitoring/observe.ts';
 import { countShards } from '../../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../../api/routines/search-parts.ts';
 import type { SharedPositions } from '../../../../platform/journal/shared-positions.ts';

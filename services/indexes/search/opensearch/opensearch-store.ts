@@ -3,7 +3,7 @@
  * that they replace, and records its progress last. Each write carries the step's revision as an external version, so
  * a delayed request cannot overwrite a later one.
  */
-import { splitIntoChunks } from '../../../../core/chunks.ts';
+import { splitIntoChunks } from '../../../../core/collections/chunks.ts';
 import { decodeUuid, encodeUuid, ID_BYTES } from '../../../../core/ids.ts';
 import {
   BLOCK_ROWS,

@@ -5,7 +5,7 @@ import {
   diagnoseNetworkError,
   diagnoseTimeout,
   type Diagnosis,
-} from '../../../../core/diagnosis.ts';
+} from '../../../../core/monitoring/diagnosis.ts';
 import { getErrorCode, ParleyError } from '../../../../core/errors.ts';
 import { parseSearchUrl, type SearchTarget } from '../../../../platform/outbound/search-url.ts';
 import { decodeTextFile } from '../../../../core/decode-text.ts';

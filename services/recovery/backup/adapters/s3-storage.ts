@@ -13,7 +13,7 @@ import { getErrorCode, wrapError, type ParleyError } from '../../../../core/erro
 import type { BackupLocation, StoredFile } from '../contract.ts';
 import { CREDENTIAL_FIXES, type S3Access } from '../../../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../../../platform/outbound/s3-client.ts';
-import { ProxyError } from '../../../../core/diagnosis.ts';
+import { ProxyError } from '../../../../core/monitoring/diagnosis.ts';
 
 export interface Bucket extends S3Access {
   readonly bucket: string;

@@ -4,7 +4,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { AnyMethodName, ResponseOf } from '../../../../api/methods/method-names.ts';
 import { METHOD_RULES } from '../../../../api/methods/method-table.ts';
 import { encodeInviteCode, newId, parseId } from '../../../../core/ids.ts';
-import { PERMISSIONS } from '../../../../core/permissions.ts';
+import { PERMISSIONS } from '../../../../core/rules/permissions.ts';
 import { TestClient } from '../../../../gateways/testing/test-client.ts';
 import type { FakeWebPush } from '../../../../services/push/testing/fake-web-push.ts';
 import { MediaClient } from '../../../harness/users/media-client.ts';

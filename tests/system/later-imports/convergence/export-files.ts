@@ -1,7 +1,7 @@
 /** Writes a source as the files of an export. Names start with the format, so that all formats can share a server. */
 import assert from 'node:assert/strict';
 import { crc32, deflateSync } from 'node:zlib';
-import { groupBy } from '../../../../core/chunks.ts';
+import { groupBy } from '../../../../core/collections/chunks.ts';
 import type { Json } from '../../../harness/users/rest-user.ts';
 import { listPosts, SHARED_MS, type Chat, type File, type Post, type Source } from './source.ts';
 

@@ -2070,7 +2070,7 @@ export type LoggedAnswer = Message<"parley.broker.v1.LoggedAnswer"> & {
   gap?: LoggedGap | undefined;
 
   /**
-   * The last trimmed index. Set only if the query's `kinds` has LOGGED_WITH_START (core/query.ts).
+   * The last trimmed index. Set only if the query's `kinds` has LOGGED_WITH_START (core/wire/query.ts).
    *
    * @generated from field: int64 trimmed_through = 10;
    */
@@ -2139,7 +2139,7 @@ export type LoggedConversation = Message<"parley.broker.v1.LoggedConversation"> 
   peers: Uint8Array;
 
   /**
-   * The remaining fields are set only if the query's `kinds` has LOGGED_WITH_APPLICATIONS (core/query.ts).
+   * The remaining fields are set only if the query's `kinds` has LOGGED_WITH_APPLICATIONS (core/wire/query.ts).
    *
    * @generated from field: int32 application = 4;
    */
