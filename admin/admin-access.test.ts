@@ -6,7 +6,7 @@ import { newId, type UserId } from '../core/ids.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import type { OperatorCall } from '../api/routines/ports.ts';
 import type { AuditEvent } from '../services/accounts/audit/contract.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import type { ServiceToken } from '../services/accounts/identity/contract.ts';
 import {
   ADMIN_METHODS,

@@ -10,7 +10,7 @@ import { truncate } from '../core/portable/text/text-cleanup.ts';
 import { toRejection } from '../gateways/grpc/grpc-calls.ts';
 import type { AuditEvent, AuditDetails, AuditLog } from '../services/accounts/audit/contract.ts';
 import { RepeatFilter } from '../services/accounts/audit/repeat-filter.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import { parseAppReference } from '../services/accounts/identity/app-users/app-user-rules.ts';
 import {
   handleCall,

@@ -4,8 +4,11 @@ import type { UserId } from '../core/ids.ts';
 import type { Fields } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AuditStore } from '../services/accounts/audit/contract.ts';
-import type { ReportAction } from '../services/accounts/identity/adapters/pg-reports.ts';
-import type { Administration, ReportRecord } from '../services/accounts/identity/administration.ts';
+import type { ReportAction } from '../services/accounts/identity/reports/pg-reports.ts';
+import type {
+  Administration,
+  ReportRecord,
+} from '../services/accounts/identity/users/administration.ts';
 import { validateReceiverUrl } from '../platform/outbound/public-address.ts';
 import { hidePassword } from '../platform/outbound/url-credentials.ts';
 import {

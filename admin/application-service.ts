@@ -11,8 +11,8 @@ import type {
   ChangeResult,
 } from '../services/accounts/applications/registry.ts';
 import { formatApplication } from '../services/backend/server-api/application-handlers.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
-import { parseQuota } from '../services/accounts/identity/account-admin.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
+import { parseQuota } from '../services/accounts/identity/users/account-admin.ts';
 
 const PAGE_MAX = 500;
 

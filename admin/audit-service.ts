@@ -2,7 +2,7 @@
 import { decodeId, decodeUuid, type UserId } from '../core/ids.ts';
 import { ParleyError, fieldError } from '../core/errors.ts';
 import type { AuditEntry, AuditStore } from '../services/accounts/audit/contract.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import { listRoutineReads } from './admin-rules.ts';
 import type { GroupHandlers } from './groups.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';

@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for the invitations of imported accounts. */
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import type { SetupCalls } from '../services/team/setup/contract.ts';
 
 export function claimHandlers(

@@ -3,8 +3,8 @@ import type { ApplicationRegistry } from '../services/accounts/applications/regi
 import type { AuditStore } from '../services/accounts/audit/contract.ts';
 import type { Database } from '../platform/database/database.ts';
 import type { PgSettings } from '../platform/config/pg-settings.ts';
-import type { PgStores } from '../services/accounts/identity/adapters/pg-stores.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { PgStores } from '../services/accounts/identity/pg-stores.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import type { Identity } from '../services/accounts/identity/identity.ts';
 import type { UserGroups } from '../services/team/user-groups/user-groups.ts';
 import type { LiveSettings } from './live-settings.ts';

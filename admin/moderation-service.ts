@@ -6,7 +6,7 @@ import { parseId } from '../core/ids.ts';
 import { badField, requireOneOf } from '../api/validation/field-errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type { Report } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { ReportRecord } from '../services/accounts/identity/administration.ts';
+import type { ReportRecord } from '../services/accounts/identity/users/administration.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { ConversationStore } from '../services/backend/server-api/conversation-store.ts';
 import type { GroupMembers } from '../services/backend/server-api/group-members.ts';

@@ -3,11 +3,11 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import { ADMIN_METHODS } from '../platform/service/admin-calls.ts';
 import { EMPTY } from '../core/bytes.ts';
 import type { IdentityService } from '../services/accounts/identity/identity.ts';
-import { isRecentSignIn } from '../services/accounts/identity/recent-sign-in.ts';
+import { isRecentSignIn } from '../services/accounts/identity/sessions/recent-sign-in.ts';
 import type { AdminDispatcher, Operator } from './admin-dispatcher.ts';
 import { getRule } from './admin-rules.ts';
 

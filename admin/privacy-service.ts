@@ -2,9 +2,12 @@
 import { ParleyError, fieldError } from '../core/errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/privacy_pb.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
-import { isOnlyNameLeft, type ErasureRow } from '../services/accounts/identity/erasure-store.ts';
-import type { HoldRow } from '../services/accounts/identity/hold-store.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
+import {
+  isOnlyNameLeft,
+  type ErasureRow,
+} from '../services/accounts/identity/erasure/erasure-store.ts';
+import type { HoldRow } from '../services/accounts/identity/erasure/hold-store.ts';
 import { type AdminHandlers, noGatewayError } from '../platform/service/admin-calls.ts';
 import type { PrivacyOperations } from '../services/accounts/privacy/contract.ts';
 

@@ -5,7 +5,7 @@ import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import type { ClusterMember } from '../broker/placement/cluster-map.ts';
 import type { MetricSample } from '../core/monitoring/observe.ts';
 import type { SlowOperation } from '../core/monitoring/slow-log.ts';
-import type { ProviderFailure } from '../services/accounts/identity/sign-in/provider.ts';
+import type { ProviderFailure } from '../services/accounts/identity/sign-in/sso/provider.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import { decodeTextFile } from '../core/decode-text.ts';
 

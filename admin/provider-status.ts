@@ -4,7 +4,7 @@ import type { Config } from '../platform/config/config-table.ts';
 import {
   DEFAULT_SESSION_LIMIT_MS,
   type ProviderStatus,
-} from '../services/accounts/identity/sign-in/provider-checks.ts';
+} from '../services/accounts/identity/sign-in/sso/provider-checks.ts';
 import { formatCount } from './health/wording.ts';
 import type { Problem } from './problems.ts';
 

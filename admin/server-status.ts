@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Fields } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import { getAdvertisedRoles } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import { findOwnerPid } from '../platform/data-directory/data-directory.ts';

@@ -6,7 +6,7 @@ import type { Logger } from '../core/monitoring/observe.ts';
 import { requireOneOf } from '../api/validation/field-errors.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';
-import { usernameTaken } from '../services/accounts/identity/accounts.ts';
+import { usernameTaken } from '../services/accounts/identity/users/accounts.ts';
 import { parseUserId } from '../services/accounts/identity/new-ids.ts';
 import type {
   SetupCalls,

@@ -1,5 +1,5 @@
 /** The admin.v1 handlers for sign-in methods. */
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { SetupCalls } from '../services/team/setup/contract.ts';
 

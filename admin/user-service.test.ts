@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import { createUserHandlers } from './user-service.ts';
 import type { SettingsServiceDependencies } from './settings-service.ts';

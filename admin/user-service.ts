@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for operator-created accounts and for quotas. */
 import { ParleyError } from '../core/errors.ts';
-import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Administration } from '../services/accounts/identity/users/administration.ts';
 import { getDefaultQuota } from '../services/media/quota.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { SettingsServiceDependencies } from './settings-service.ts';

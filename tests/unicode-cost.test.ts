@@ -7,7 +7,7 @@ import { normalizeUnicode } from '../core/portable/text/normalize-unicode.ts';
 import { findMention } from '../core/portable/messages/notification-rules.ts';
 import { getSpellings } from '../core/portable/search/search-normalization.ts';
 import { normalizeCode } from '../core/portable/text/typed-input.ts';
-import { deriveUsername } from '../services/accounts/identity/imported-users.ts';
+import { deriveUsername } from '../services/accounts/identity/users/imported-users.ts';
 import { normalizeEmail } from '../services/accounts/identity/sign-in/email.ts';
 import { checkPassword, getPasswordForms } from '../services/accounts/identity/text-rules.ts';
 

@@ -91,7 +91,7 @@ describe('citations', () => {
     for (const path of [
       'core/ids.ts',
       'tools/citations.ts',
-      'services/accounts/identity/profiles.ts',
+      'services/accounts/identity/profiles/profiles.ts',
     ])
       assert.ok(!shouldScan(path), path);
   });

@@ -9,7 +9,7 @@ import type {
   Administration,
   ListPage,
   PageRequest,
-} from '../../services/accounts/identity/administration.ts';
+} from '../../services/accounts/identity/users/administration.ts';
 import { ITEMS_MAX, KINDS, type Found, type Kind } from './contract.ts';
 import { GROUP_KINDS, type FoundInGroups } from './group-dependents.ts';
 import { findKnownSecrets, hasActedAsAdmin, type AuditTrail } from './known-secrets.ts';

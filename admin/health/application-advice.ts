@@ -1,8 +1,8 @@
 /** Advice about applications. A server that ignores it works as configured, so it never fails a check. */
 import type { Application } from '../../services/accounts/applications/contract.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
-import { BOT_SUSPENSIONS } from '../../services/accounts/identity/adapters/pg-bots.ts';
-import { SUSPENSIONS } from '../../services/accounts/identity/adapters/pg-service-tokens.ts';
+import { BOT_SUSPENSIONS } from '../../services/accounts/identity/bots/pg-bots.ts';
+import { SUSPENSIONS } from '../../services/accounts/identity/service-tokens/pg-service-tokens.ts';
 import { getJwtWarnings } from '../../platform/config/jwt/provider-rules.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';

@@ -2,8 +2,8 @@
 import type { Config } from '../../platform/config/config-table.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readNumber, readUserId } from '../../platform/database/rows.ts';
-import { FAILED_INVITEES } from '../../services/accounts/identity/adapters/pg-claims.ts';
-import { FAILED_INVITES } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
+import { FAILED_INVITEES } from '../../services/accounts/identity/invitations/pg-claims.ts';
+import { FAILED_INVITES } from '../../services/accounts/identity/invitations/pg-invite-queue.ts';
 import { formatCount } from './wording.ts';
 
 const NAMED_MAX = 5;

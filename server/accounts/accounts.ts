@@ -17,11 +17,11 @@ import type { NodeDirectory } from '../../services/accounts/applications/node-di
 import { ApplicationRegistry } from '../../services/accounts/applications/registry.ts';
 import type { AuditWriter } from '../../services/accounts/audit/audit-writer.ts';
 import type { AuditStore } from '../../services/accounts/audit/contract.ts';
-import { ArgonPasswords } from '../../services/accounts/identity/adapters/argon-passwords.ts';
+import { ArgonPasswords } from '../../services/accounts/identity/passwords/argon-passwords.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import { PgSettings } from '../../platform/config/pg-settings.ts';
-import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
-import { Administration } from '../../services/accounts/identity/administration.ts';
+import { PgStores } from '../../services/accounts/identity/pg-stores.ts';
+import { Administration } from '../../services/accounts/identity/users/administration.ts';
 import {
   type ContactChange,
   type Revocation,
@@ -34,12 +34,12 @@ import type { KeyWrap, OnDisabled } from '../../services/accounts/identity/ports
 import {
   ProviderChecks,
   type ProviderChecksOptions,
-} from '../../services/accounts/identity/sign-in/provider-checks.ts';
+} from '../../services/accounts/identity/sign-in/sso/provider-checks.ts';
 import type {
   ProviderFailure,
   SyncGroups,
-} from '../../services/accounts/identity/sign-in/provider.ts';
-import { attributeTokens } from '../../services/accounts/identity/token-creators.ts';
+} from '../../services/accounts/identity/sign-in/sso/provider.ts';
+import { attributeTokens } from '../../services/accounts/identity/service-tokens/token-creators.ts';
 import { inspectDatabase } from '../../services/recovery/inventory/store-contents.ts';
 import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
 import { UserGroups } from '../../services/team/user-groups/user-groups.ts';
@@ -47,11 +47,11 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { identitySlice } from '../../platform/config/config-slices.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import type { ConfigOrigins } from '../../platform/config/config.ts';
-import { prepareLongSessions } from '../../services/accounts/identity/long-sessions.ts';
+import { prepareLongSessions } from '../../services/accounts/identity/sessions/long-sessions.ts';
 import {
   createSessionWalk,
   SESSION_WALK_MS,
-} from '../../services/accounts/identity/session-walk.ts';
+} from '../../services/accounts/identity/sessions/session-walk.ts';
 import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';
 import { lockDataDirectory } from '../../platform/data-directory/data-directory.ts';
 import {
@@ -80,7 +80,7 @@ import type { StandbyReads } from '../../platform/database/standby-reads.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
 import type { AdminAccounts } from '../../admin/contract.ts';
-import type { SessionOutageOptions } from '../../services/accounts/identity/sessions.ts';
+import type { SessionOutageOptions } from '../../services/accounts/identity/sessions/sessions.ts';
 
 export interface AccountsOptions extends SessionOutageOptions {
   readonly config: Config;

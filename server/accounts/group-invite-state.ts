@@ -5,8 +5,8 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { type InviteAuthority, runRoutine } from '../../platform/broker-client/routine-runner.ts';
-import type { InviteState } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
-import type { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import type { InviteState } from '../../services/accounts/identity/invitations/pg-invite-queue.ts';
+import type { PgStores } from '../../services/accounts/identity/pg-stores.ts';
 import { isServerAdmin } from '../../services/team/channels/channel-authority.ts';
 
 interface GroupInviteSource {

@@ -55,8 +55,11 @@ import { Relations } from '../../services/accounts/access/relations.ts';
 import { createSignInHandlers } from '../../services/accounts/access/sign-in-port.ts';
 import type { IdentityHandlers } from '../../services/accounts/access/identity-handlers.ts';
 import { readTimePage } from '../../core/paging/time-pages.ts';
-import { getDeviceList, getSessionList } from '../../services/accounts/identity/account-lists.ts';
-import { SEARCH_MAX } from '../../services/accounts/identity/profiles.ts';
+import {
+  getDeviceList,
+  getSessionList,
+} from '../../services/accounts/identity/sessions/account-lists.ts';
+import { SEARCH_MAX } from '../../services/accounts/identity/profiles/profiles.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import type { Outreach, Standing } from '../../api/validation/spam-limits.ts';
 import { toRawIds, toUserIds } from '../../api/methods/address.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../services/accounts/access/outage-tokens.ts';
 import type { Caller, RefreshResult, Tokens } from '../../services/accounts/identity/contract.ts';
 import type { StoredKey } from '../../services/accounts/identity/ports.ts';
-import { SigningKeys } from '../../services/accounts/identity/signing-keys.ts';
+import { SigningKeys } from '../../services/accounts/identity/sessions/signing-keys.ts';
 import type { Accounts, AccountsOptions } from './accounts.ts';
 
 interface OutageRefreshOptions extends AccountsOptions {

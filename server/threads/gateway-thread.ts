@@ -26,7 +26,7 @@ import { Origins } from '../../gateways/http/origins.ts';
 import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionForwarder } from '../../gateways/live/sessions/session-forwarder.ts';
-import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../services/accounts/identity/sessions/access-token-verifier.ts';
 import type {
   Revocation,
   VerificationKeys,

@@ -13,8 +13,8 @@ import {
   REVOCATION_JOB,
   SIGNING_KEY_JOB,
 } from '../../services/accounts/identity/contract.ts';
-import { DUE_BOT_TOKENS } from '../../services/accounts/identity/adapters/pg-bots.ts';
-import { SUSPENSIONS } from '../../services/accounts/identity/adapters/pg-service-tokens.ts';
+import { DUE_BOT_TOKENS } from '../../services/accounts/identity/bots/pg-bots.ts';
+import { SUSPENSIONS } from '../../services/accounts/identity/service-tokens/pg-service-tokens.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';

@@ -41,5 +41,5 @@ export const INVITATIONS = {
   gatewayCalls: [],
   adminCalls: [],
   stopMs: 1000,
-  load: async () => (await import('./identity/invitation-sender.ts')).InvitationSender,
+  load: async () => (await import('./identity/invitations/invitation-sender.ts')).InvitationSender,
 } as const satisfies ServiceDescriptor;

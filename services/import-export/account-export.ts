@@ -2,7 +2,7 @@
 import type { AuditEntry, AuditStore } from '../accounts/audit/contract.ts';
 import type { Caller, Contact, Device, Session, User } from '../accounts/identity/contract.ts';
 import { readAllTimePages } from '../../core/paging/time-pages.ts';
-import { getDeviceList, getSessionList } from '../accounts/identity/account-lists.ts';
+import { getDeviceList, getSessionList } from '../accounts/identity/sessions/account-lists.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';
 
 export interface AccountExport {

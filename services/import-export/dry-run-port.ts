@@ -15,7 +15,7 @@ import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { ListImportedRowsResponseSchema } from '../../proto/gen/parley/admin/v1/import_rows_pb.ts';
 import type { ImportPort } from './import-port.ts';
-import { deriveUsername } from '../accounts/identity/imported-users.ts';
+import { deriveUsername } from '../accounts/identity/users/imported-users.ts';
 import { isAllowed, parseMimeType } from '../media/media-types.ts';
 import { checkGroupSettings } from './imported-groups.ts';
 import { deriveConversationId, prepareRow } from './imported-row.ts';

@@ -5,7 +5,7 @@ import { encodeId, newRawId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AuditQuery } from '../accounts/audit/contract.ts';
-import { deriveImportedUserId } from '../accounts/identity/imported-users.ts';
+import { deriveImportedUserId } from '../accounts/identity/users/imported-users.ts';
 import { DryRunPort } from './dry-run-port.ts';
 import type { ImportPort } from './import-port.ts';
 import { ImportReport } from './import-report.ts';

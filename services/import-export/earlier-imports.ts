@@ -1,6 +1,6 @@
 /** Remembers what imports of a source created or filled in, so that a later import does not undo a user's deletion. */
 import { splitIntoChunks } from '../../core/collections/chunks.ts';
-import { deriveImportedUserId } from '../accounts/identity/imported-users.ts';
+import { deriveImportedUserId } from '../accounts/identity/users/imported-users.ts';
 import type { SourceUser } from './contract.ts';
 import { DIFFERENCE } from './conversation-tally.ts';
 import type { ImportPort } from './import-port.ts';

@@ -5,7 +5,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { buildAccountState } from '../accounts/identity/account-state.ts';
+import { buildAccountState } from '../accounts/identity/users/account-state.ts';
 import { SignedLinks } from '../media/signed-links.ts';
 import { EXPORT_PATH, type ExportOwner } from './export-calls.ts';
 

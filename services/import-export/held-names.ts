@@ -3,7 +3,7 @@
  * else, these users appear as "Deleted user".
  */
 import type { ExportSelection } from './exports.ts';
-import type { Administration } from '../accounts/identity/administration.ts';
+import type { Administration } from '../accounts/identity/users/administration.ts';
 
 export type HeldNames = Administration['privacy']['findHeldNames'];
 

@@ -30,7 +30,7 @@ import {
 import type { StandingAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Member } from '../../proto/gen/parley/v1/types_pb.ts';
 import { DEFAULTS_MAX } from '../team/channels/default-channels.ts';
-import { deriveImportedUserId } from '../accounts/identity/imported-users.ts';
+import { deriveImportedUserId } from '../accounts/identity/users/imported-users.ts';
 import { IMPORT_BOT } from './contract.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';

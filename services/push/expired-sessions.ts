@@ -7,7 +7,7 @@ import { DAY } from '../../core/units.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readText } from '../../platform/database/rows.ts';
 import { TableWalk, WALK_PAGE_ROWS, type WalkPage } from '../../platform/jobs/table-walk.ts';
-import { CLEAR_PUSH } from '../accounts/identity/adapters/push-columns.ts';
+import { CLEAR_PUSH } from '../accounts/identity/sessions/push-columns.ts';
 import type { PushMessage } from './contract.ts';
 import { KEYS, SCHEMA } from './push-schema.ts';
 import { EXPIRED, type Recipient } from './push-tables.ts';

@@ -12,11 +12,11 @@ import {
   PUSH_SESSION,
   hashPushToken,
   readPushToken,
-} from '../accounts/identity/adapters/push-columns.ts';
+} from '../accounts/identity/sessions/push-columns.ts';
 import { readNumber, readOptionalTime, readText, readTime } from '../../platform/database/rows.ts';
 import type { QuietDay } from '../../core/portable/messages/quiet-time.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../accounts/identity/contract.ts';
-import { parseQuietDays, parseQuietHours } from '../accounts/identity/quiet-hours.ts';
+import { parseQuietDays, parseQuietHours } from '../accounts/identity/profiles/quiet-hours.ts';
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readAccountSettings, type AccountSettings } from './account-settings.ts';
 import type { PushKind, PushTarget } from './contract.ts';

@@ -12,7 +12,7 @@ import { findMessage } from '../../platform/journal/find-message.ts';
 import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
 import type { MessageRef } from './push-tables.ts';
 import { completeTrace } from './push-trace.ts';
-import { requireScope } from '../accounts/identity/service-scope.ts';
+import { requireScope } from '../accounts/identity/service-tokens/service-scope.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @no-rerun
-// @covers clients/sdk/src/erasure clients/sdk/src/app-login clients/sdk/src/sync clients/web/src/session/end-session services/accounts/identity/session-check
+// @covers clients/sdk/src/erasure clients/sdk/src/app-login clients/sdk/src/sync clients/web/src/session/end-session services/accounts/identity/sessions/session-check
 /** Inspects the browser's storage after a deletion, a revocation, an erasure and a sign-out. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

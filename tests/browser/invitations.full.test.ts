@@ -1,5 +1,5 @@
 // @requires chromium postfix openssl root
-// @covers services/import-export services/accounts/identity/claim services/accounts/identity/adapters/pg-claims clients/web/src/admin/claim
+// @covers services/import-export services/accounts/identity/invitations/claim services/accounts/identity/invitations/pg-claims clients/web/src/admin/claim
 /** Imports a Slack export whose files are on a mock of Slack, and invites its users through a real mail server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

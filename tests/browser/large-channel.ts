@@ -4,7 +4,7 @@ import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readBytes, toUuid } from '../../platform/database/rows.ts';
-import { encryptNames } from '../../services/accounts/identity/adapters/name-columns.ts';
+import { encryptNames } from '../../services/accounts/identity/users/name-columns.ts';
 import { newUserId } from '../../services/accounts/identity/new-ids.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import type { ApplicationsFixture } from '../system/applications/fixture.ts';

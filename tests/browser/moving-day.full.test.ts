@@ -1,5 +1,5 @@
 // @requires chromium postfix openssl root
-// @covers services/import-export/jobs services/accounts/identity/claim clients/web/src/admin/import clients/web/src/admin/claim clients/web/src/sidebar
+// @covers services/import-export/jobs services/accounts/identity/invitations/claim clients/web/src/admin/import clients/web/src/admin/claim clients/web/src/sidebar
 /**
  * Follows docs/administer/move-from-slack.md with only a browser and a mail server, and then a team's first day in the
  * workspace layout. Set SCREENSHOTS to a folder to save the main screens.

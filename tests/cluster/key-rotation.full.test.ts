@@ -1,4 +1,4 @@
-// @covers services/accounts/identity/signing-keys services/accounts/access/token-verifier
+// @covers services/accounts/identity/sessions/signing-keys services/accounts/access/token-verifier
 // @covers server/workers/account-watcher admin/rotate-signing-key cli/key-command
 // @no-rerun
 /** Rotates the signing key on three nodes with two gateway threads each, behind an edge, while one node is down. */
@@ -9,7 +9,7 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { readCachedKeys } from '../../services/accounts/access/key-cache.ts';
-import { AccessTokenIssuer } from '../../services/accounts/identity/access-tokens.ts';
+import { AccessTokenIssuer } from '../../services/accounts/identity/sessions/access-tokens.ts';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { getRelease } from '../../tools/releases.ts';

@@ -48,7 +48,7 @@ import {
   SubmitRequestSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { listConfigNames, toEnvName, loadConfig } from '../../platform/config/config.ts';
-import { RefreshTokens } from '../../services/accounts/identity/refresh-tokens.ts';
+import { RefreshTokens } from '../../services/accounts/identity/sessions/refresh-tokens.ts';
 import type { FuzzRandom } from './fuzz-random.ts';
 import type { Decoder } from './fuzz.ts';
 import { generateMessage, mutateJson } from './messages.ts';

@@ -1,4 +1,4 @@
-// @covers platform/database/migrate services/accounts/identity/adapters/accounts-dump services/recovery/backup/restore-database-checks services/recovery/migration/database-move
+// @covers platform/database/migrate services/accounts/identity/users/accounts-dump services/recovery/backup/restore-database-checks services/recovery/migration/database-move
 /** Tests backups, restores and migrations under the restrictions of a database that someone else administers. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
-import { dumpAccounts } from '../../services/accounts/identity/adapters/accounts-dump.ts';
+import { dumpAccounts } from '../../services/accounts/identity/users/accounts-dump.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

@@ -7,7 +7,7 @@ import { after, before, describe } from 'mocha';
 import type { Clock } from '../../core/clock.ts';
 import { Database } from '../../platform/database/database.ts';
 import { RedisScripts } from '../../platform/redis/redis-scripts.ts';
-import { NameEncryption } from '../../services/accounts/identity/adapters/name-encryption.ts';
+import { NameEncryption } from '../../services/accounts/identity/users/name-encryption.ts';
 import { PgUnreadStore } from '../../services/push/pg-unread-store.ts';
 import { PushTables } from '../../services/push/push-tables.ts';
 import { PUSH_REDIS } from '../../services/push/redis-unread-scripts.ts';

@@ -9,7 +9,7 @@ import {
   parseQuietDays,
   parseQuietHours,
   patchQuietHours,
-} from '../../services/accounts/identity/quiet-hours.ts';
+} from '../../services/accounts/identity/profiles/quiet-hours.ts';
 import { listQuietMinutes, type ModelQuietDay } from './reference-model.ts';
 
 const MINUTE_MS = 60_000;

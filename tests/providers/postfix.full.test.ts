@@ -1,10 +1,10 @@
 // @requires postfix openssl root
-// @covers services/accounts/identity/adapters
+// @covers services/accounts/identity/sign-in/smtp-mailer
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
-import { SmtpMailer } from '../../services/accounts/identity/adapters/smtp-mailer.ts';
+import { SmtpMailer } from '../../services/accounts/identity/sign-in/smtp-mailer.ts';
 import { PostfixUnderTest } from './postfix-under-test.ts';
 
 const SETTINGS = { from: 'Parley <chat@chat.example>', publicUrl: 'https://chat.example' };

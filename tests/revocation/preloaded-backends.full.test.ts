@@ -8,7 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { LOGGED_REVOCATIONS_MAX } from '../../core/rules/field-limits.ts';
 import { encodeId, newRawId, parseId, splitRawIds, type UserId } from '../../core/ids.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
-import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { PgStores } from '../../services/accounts/identity/pg-stores.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
 import {
   type AccountLog,

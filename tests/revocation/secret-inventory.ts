@@ -10,7 +10,7 @@
 
 /** Secrets grouped by table row. Names are separated by whitespace. */
 export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
-  'Access token': 'Tokens.access_token services/accounts/identity/access-tokens.ts#1',
+  'Access token': 'Tokens.access_token services/accounts/identity/sessions/access-tokens.ts#1',
   'Refresh token': 'Tokens.refresh_token RefreshRequest.refresh_token prt_',
   'Live connection': 'Hello.token AuthAnswer.token',
   'Push subscription': 'DevicePush.token',
@@ -31,11 +31,11 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
   'Invitation link': `Invite.code InviteQuery.secret GetInviteRequest.code AcceptInviteRequest.code
     CreateGuestRequest.invite_code CreateInviteRequest.group_code MailInvitesRequest.group_code`,
   'Incoming webhook URL': 'phk_',
-  'Bot token': 'pbt_ services/accounts/identity/bots.ts#1',
+  'Bot token': 'pbt_ services/accounts/identity/bots/bots.ts#1',
   'Application JWT': 'ExchangeTokenRequest.token',
-  'Service token': 'pst_ services/accounts/identity/service-tokens.ts#1',
+  'Service token': 'pst_ services/accounts/identity/service-tokens/service-tokens.ts#1',
   'Sign-up code': `CreateInviteResponse.code CreateInviteResponse.url SignUpRequest.invite_code
-    CheckInviteRequest.invite_code ContinueRequest.invite_code services/accounts/identity/accounts.ts#1`,
+    CheckInviteRequest.invite_code ContinueRequest.invite_code services/accounts/identity/users/accounts.ts#1`,
   "User's JWT": 'JwtSettings.secret JwtSettings.jwks_url',
   'Application webhook': 'CreateWebhookRequest.url CreateWebhookResponse.secret',
   'Outgoing webhook secret':
@@ -55,7 +55,7 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Belongs to the server, not to a user': `AddNodeResponse.secrets SetBotUrlRequest.url
     Bot.suspended_url SetBotUrlResponse.secret MoveLogsRequest.url StepLogMoveRequest.url`,
   'Opens only an unclaimed imported account, and ends with RevokeClaim or the first sign-in':
-    'CreateClaimsResponse.codes services/accounts/identity/claim-codes.ts#1',
+    'CreateClaimsResponse.codes services/accounts/identity/invitations/claim-codes.ts#1',
   'Authenticates Parley to a backend, and gives no access to Parley':
     'SendHookSettings.url SendHookSettings.secret',
   'Expires after 10 minutes, and gives access to no data': 'TurnServer.credential',
@@ -63,10 +63,10 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
     'StartImportJobRequest.slack_token',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
   'Never leaves the server': `platform/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
-    services/accounts/identity/accounts.ts#2 services/push/redis-unread-store.ts#1`,
+    services/accounts/identity/users/accounts.ts#2 services/push/redis-unread-store.ts#1`,
   'Issued before an account is known': `BeginProviderResponse.ticket BeginProviderResponse.url
     ContinueRequest.returned_url BeginPasskeyResponse.ticket step:provider step:newcomer step:passkey
-    services/accounts/identity/sign-in/provider-sign-in.ts#1`,
+    services/accounts/identity/sign-in/sso/provider-sign-in.ts#1`,
   'Works only together with an access token': `BeginFactorResponse.ticket AddFactorRequest.ticket
     SetEmailResponse.ticket ConfirmEmailRequest.ticket ConfirmEmailRequest.code step:email step:new-factor`,
 };

@@ -20,8 +20,8 @@ import { createAdminCalls, type AdminCalls } from '../../platform/service/admin-
 import { UNCHANGED_BUILT_IN } from '../../services/accounts/applications/application-table.ts';
 import type { Application } from '../../services/accounts/applications/contract.ts';
 import type { AuditEvent } from '../../services/accounts/audit/contract.ts';
-import { Administration } from '../../services/accounts/identity/administration.ts';
-import { attributeTokens } from '../../services/accounts/identity/token-creators.ts';
+import { Administration } from '../../services/accounts/identity/users/administration.ts';
+import { attributeTokens } from '../../services/accounts/identity/service-tokens/token-creators.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
 import type { AccountLog } from '../../services/backend/server-api/backend-preload.ts';
 import { findWebhookCreator } from '../../services/backend/webhooks/webhook-creators.ts';

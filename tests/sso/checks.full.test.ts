@@ -13,11 +13,11 @@ import { defaultConfig } from '../../server/testing/default-config.ts';
 import {
   OpenIdProvider,
   type OpenIdSettings,
-} from '../../services/accounts/identity/adapters/open-id.ts';
-import { Administration } from '../../services/accounts/identity/administration.ts';
+} from '../../services/accounts/identity/sign-in/sso/open-id.ts';
+import { Administration } from '../../services/accounts/identity/users/administration.ts';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
-import { ProviderChecks } from '../../services/accounts/identity/sign-in/provider-checks.ts';
-import type { ProviderIdentity } from '../../services/accounts/identity/sign-in/provider.ts';
+import { ProviderChecks } from '../../services/accounts/identity/sign-in/sso/provider-checks.ts';
+import type { ProviderIdentity } from '../../services/accounts/identity/sign-in/sso/provider.ts';
 import { EXPIRED } from '../../services/push/push-tables.ts';
 import { toCaller, type Node } from '../system/accounts/identity-fixture.ts';
 import { CLIENT_ORIGIN, useFreshIdentity } from '../system/accounts/identity-setup.ts';

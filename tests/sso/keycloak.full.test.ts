@@ -1,5 +1,5 @@
 // @requires jdk maven
-// @covers services/accounts/identity/adapters/open-id services/accounts/identity/sign-in/provider
+// @covers services/accounts/identity/sign-in/sso/open-id services/accounts/identity/sign-in/sso/provider
 // @no-rerun
 import { after, before, describe, it } from 'mocha';
 import { describeWalkers } from '../revocation/walker.ts';

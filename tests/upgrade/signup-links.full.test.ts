@@ -1,6 +1,6 @@
 // @requires git-history
 // @no-rerun
-// @covers services/accounts/identity/invitation services/accounts/identity/adapters/pg-invite-queue services/accounts/identity/adapters/pg-claims
+// @covers services/accounts/identity/invitation services/accounts/identity/invitations/pg-invite-queue services/accounts/identity/invitations/pg-claims
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -69,7 +69,7 @@ describe('the selection by changed paths', () => {
     const options = { root: ROOT, seconds: 100, durations: {}, requirements: {} };
     const selectFor = (path: string) =>
       selectByChanges(files, { ...options, changed: [path] }).selected;
-    assert.deepEqual(selectFor('services/accounts/identity/sign-in/imported-links.ts'), files);
+    assert.deepEqual(selectFor('services/accounts/identity/sign-in/sso/imported-links.ts'), files);
     assert.deepEqual(selectFor('clients/web/vite.config.ts'), []);
   });
 

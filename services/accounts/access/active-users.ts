@@ -4,7 +4,7 @@ import {
   countActiveUsers,
   SESSION_WALK_MS,
   type SessionWalkOptions,
-} from '../identity/session-walk.ts';
+} from '../identity/sessions/session-walk.ts';
 
 export class ActiveUsers {
   #cachedCounts: ReturnType<typeof countActiveUsers> | undefined;

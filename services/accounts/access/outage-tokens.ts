@@ -10,8 +10,8 @@ import { retryError, type ParleyError } from '../../../core/errors.ts';
 import { parseId, splitRawIds, type SessionId, type UserId } from '../../../core/ids.ts';
 import type { Caller, Tokens } from '../identity/contract.ts';
 import type { SessionRow } from '../identity/ports.ts';
-import { revokedError } from '../identity/sessions.ts';
-import type { SigningKeys } from '../identity/signing-keys.ts';
+import { revokedError } from '../identity/sessions/sessions.ts';
+import type { SigningKeys } from '../identity/sessions/signing-keys.ts';
 
 /** `unknown` means that the account log may have dropped the session's revocation. */
 export type LoggedState = 'live' | 'revoked' | 'unknown';

@@ -2,8 +2,8 @@
 import type { Clock } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
-import type { OpenIdProvider } from '../identity/adapters/open-id.ts';
-import type { SmtpMailer } from '../identity/adapters/smtp-mailer.ts';
+import type { OpenIdProvider } from '../identity/sign-in/sso/open-id.ts';
+import type { SmtpMailer } from '../identity/sign-in/smtp-mailer.ts';
 import { ApplicationVerifiers } from '../identity/app-users/application-verifiers.ts';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
@@ -17,7 +17,7 @@ export async function loadOidcProvider(
 ): Promise<OpenIdProvider | undefined> {
   const { oidcIssuer: issuer, oidcClientId: clientId, oidcGroupsClaim: groupsClaim } = config;
   if (issuer === '') return undefined;
-  const adapter = await import('../identity/adapters/open-id.ts');
+  const adapter = await import('../identity/sign-in/sso/open-id.ts');
   const clientSecret = config.oidcClientSecret.reveal();
   const { oidcClientAuth: clientAuth, oidcTrustedEmailDomains: trustedEmailDomains } = config;
   const settings = { issuer, clientId, clientSecret, clientAuth, groupsClaim, trustedEmailDomains };
@@ -50,7 +50,7 @@ export function createJwtVerifiers(
 
 export async function loadMailer(config: Config, log: Logger): Promise<SmtpMailer | undefined> {
   if (config.smtpUrl.isEmpty()) return undefined;
-  const adapter = await import('../identity/adapters/smtp-mailer.ts');
+  const adapter = await import('../identity/sign-in/smtp-mailer.ts');
   const { smtpUrl, mailFrom: from, publicUrl, cleartextHosts } = config;
   return new adapter.SmtpMailer({ url: smtpUrl.reveal(), from, publicUrl, cleartextHosts }, log);
 }

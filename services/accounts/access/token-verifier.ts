@@ -6,9 +6,12 @@ import type { HookVerifier, TokenVerifier, VerifiedHook } from '../../../api/rou
 import { BOT } from '../../../api/roles/bots.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { tokenExpiredError } from '../../../api/roles/authorize.ts';
-import { UnknownKeyError, type AccessTokenVerifier } from '../identity/access-token-verifier.ts';
-import type { AccessClaims } from '../identity/access-tokens.ts';
-import { coalesce } from '../identity/coalesce.ts';
+import {
+  UnknownKeyError,
+  type AccessTokenVerifier,
+} from '../identity/sessions/access-token-verifier.ts';
+import type { AccessClaims } from '../identity/sessions/access-tokens.ts';
+import { coalesce } from '../identity/sessions/coalesce.ts';
 import type { BotSession, Revocation, VerificationKeys } from '../identity/contract.ts';
 import { BotSessions } from './bot-sessions.ts';
 import { GraceRevocations } from './grace-revocations.ts';

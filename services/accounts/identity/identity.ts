@@ -8,21 +8,21 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { ACCESS_TOKEN_AUDIENCE } from './access-tokens.ts';
-import { AccountAudit } from './account-audit.ts';
-import { Accounts, createDummyHash } from './accounts.ts';
-import { createSignupCode } from './invitations.ts';
-import type { ReportRow } from './adapters/pg-reports.ts';
-import type { PgStores } from './adapters/pg-stores.ts';
+import { ACCESS_TOKEN_AUDIENCE } from './sessions/access-tokens.ts';
+import { AccountAudit } from './users/account-audit.ts';
+import { Accounts, createDummyHash } from './users/accounts.ts';
+import { createSignupCode } from './invitations/invitations.ts';
+import type { ReportRow } from './reports/pg-reports.ts';
+import type { PgStores } from './pg-stores.ts';
 import { getAppRole, isAppUser } from './app-users/app-user-rules.ts';
 import { AppUsers } from './app-users/app-users.ts';
 import type { ApplicationVerifiers } from './app-users/application-verifiers.ts';
 import { JWT_AGE_MS_MAX } from './app-users/jwt-verifier.ts';
-import { checkSession } from './session-check.ts';
+import { checkSession } from './sessions/session-check.ts';
 import { exchangeToken } from './app-users/token-exchange.ts';
 import { UserBoundary } from './app-users/user-boundary.ts';
-import { Bots } from './bots.ts';
-import { Contacts } from './contacts.ts';
+import { Bots } from './bots/bots.ts';
+import { Contacts } from './profiles/contacts.ts';
 import type {
   BotCommand,
   BotSession,
@@ -61,10 +61,10 @@ import type {
   UserPresence,
   VerificationKeys,
 } from './contract.ts';
-import { Devices } from './devices.ts';
-import { shouldDeleteMessages, AccountEraser } from './account-eraser.ts';
-import { deriveInviteId } from './group-signup-codes.ts';
-import { Guests } from './guests.ts';
+import { Devices } from './sessions/devices.ts';
+import { shouldDeleteMessages, AccountEraser } from './erasure/account-eraser.ts';
+import { deriveInviteId } from './invitations/group-signup-codes.ts';
+import { Guests } from './users/guests.ts';
 import type {
   AccountKeys,
   ClaimedPackage,
@@ -72,28 +72,28 @@ import type {
   PutKeysRequest,
   VaultEntry,
   VaultPage,
-} from './key-types.ts';
-import { removeKeyHolders } from './key-rotation.ts';
-import { KnownUsers } from './known-users.ts';
-import { LoginThrottle, type ThrottleLimits } from './login-throttle.ts';
-import { isMobileOnly } from './mobile-only.ts';
+} from './keys/key-types.ts';
+import { removeKeyHolders } from './keys/key-rotation.ts';
+import { KnownUsers } from './profiles/known-users.ts';
+import { LoginThrottle, type ThrottleLimits } from './passwords/login-throttle.ts';
+import { isMobileOnly } from './sessions/mobile-only.ts';
 import type { KeyWrap, PasswordHasher } from './ports.ts';
 import { parseUserId } from './new-ids.ts';
-import { Profiles } from './profiles.ts';
-import { PublicKeys } from './public-keys.ts';
-import { Reports } from './reports.ts';
+import { Profiles } from './profiles/profiles.ts';
+import { PublicKeys } from './keys/public-keys.ts';
+import { Reports } from './reports/reports.ts';
 import { UNCHANGED_BUILT_IN } from '../applications/application-table.ts';
-import { ServiceTokens } from './service-tokens.ts';
-import { EXPIRED_KEPT_MS } from './session-walk.ts';
-import { Sessions, type SessionLimits, type SessionOutageOptions } from './sessions.ts';
+import { ServiceTokens } from './service-tokens/service-tokens.ts';
+import { EXPIRED_KEPT_MS } from './sessions/session-walk.ts';
+import { Sessions, type SessionLimits, type SessionOutageOptions } from './sessions/sessions.ts';
 import type { Mailer } from './sign-in/email.ts';
-import { ProviderAccounts } from './sign-in/provider-accounts.ts';
-import type { SyncGroups, Provider } from './sign-in/provider.ts';
+import { ProviderAccounts } from './sign-in/sso/provider-accounts.ts';
+import type { SyncGroups, Provider } from './sign-in/sso/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
 import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
 import type { GroupInvites } from './sign-in/signup-policy.ts';
-import { SigningKeys } from './signing-keys.ts';
-import { Vaults } from './vaults.ts';
+import { SigningKeys } from './sessions/signing-keys.ts';
+import { Vaults } from './keys/vaults.ts';
 import type { TimePosition } from '../../../core/paging/time-pages.ts';
 
 /**

@@ -3,8 +3,8 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import type { SessionId } from '../../../core/ids.ts';
 import { newSessionId, newUserId, parseSessionId, parseUserId } from './new-ids.ts';
-import { LoginThrottle } from './login-throttle.ts';
-import { RefreshTokens } from './refresh-tokens.ts';
+import { LoginThrottle } from './passwords/login-throttle.ts';
+import { RefreshTokens } from './sessions/refresh-tokens.ts';
 import { checkName, checkStatusText, checkUrl, foldName } from './text-rules.ts';
 
 function catchReason(run: () => unknown): string {

@@ -9,8 +9,8 @@ import {
 } from '../../../core/ids.ts';
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { ErasureRow, ErasureStore } from '../identity/erasure-store.ts';
-import type { HoldRow } from '../identity/hold-store.ts';
+import type { ErasureRow, ErasureStore } from '../identity/erasure/erasure-store.ts';
+import type { HoldRow } from '../identity/erasure/hold-store.ts';
 import { Eraser } from './eraser.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Erases accounts in a series of idempotent steps. If a server is killed, the next server to poll resumes the erasure.
- * The user appears as deleted to everyone from the start (services/accounts/identity/account-eraser.ts).
+ * The user appears as deleted to everyone from the start (services/accounts/identity/erasure/account-eraser.ts).
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
@@ -14,8 +14,8 @@ import {
   type ErasureClaim,
   type ErasureRow,
   type ErasureStore,
-} from '../identity/erasure-store.ts';
-import type { HoldStore } from '../identity/hold-store.ts';
+} from '../identity/erasure/erasure-store.ts';
+import type { HoldStore } from '../identity/erasure/hold-store.ts';
 import { ERASURE_JOB, type UserConversations } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';

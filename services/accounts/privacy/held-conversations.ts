@@ -1,6 +1,6 @@
 /** A hold covers either one conversation or every conversation that a user is or was a member of. */
 import { encodeUuid, parseId, type UserId } from '../../../core/ids.ts';
-import type { HoldRow } from '../identity/hold-store.ts';
+import type { HoldRow } from '../identity/erasure/hold-store.ts';
 import type { UserConversations } from './contract.ts';
 
 /** Returns UUIDs, as `UserConversations.of` does. */

@@ -7,7 +7,7 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import type { HoldStore } from '../identity/hold-store.ts';
+import type { HoldStore } from '../identity/erasure/hold-store.ts';
 import { type UserConversations, HOLD_JOB } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';

@@ -23,7 +23,7 @@ import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts'
 import type { Plain } from '../../../proto/codec.ts';
 import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { MediaService } from '../../media/media.ts';
-import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
+import type { PgErasures } from '../identity/erasure/pg-erasures.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import type { LeaveResult, UserConversations } from './contract.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';

@@ -7,7 +7,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import type { MediaService } from '../../media/media.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { PgStores } from '../identity/adapters/pg-stores.ts';
+import { PgStores } from '../identity/pg-stores.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import { CreatedGroups } from './created-groups.ts';

@@ -7,7 +7,7 @@ import { text, utf8 } from '../../../core/bytes.ts';
 import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
-import type { ReportRow } from '../../accounts/identity/adapters/pg-reports.ts';
+import type { ReportRow } from '../../accounts/identity/reports/pg-reports.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { ACTION_TOPIC, type SourceEvent } from './contract.ts';
 import { deriveEventId } from './event-id.ts';

@@ -17,7 +17,7 @@ import { RecordedSource, STATUS_TOPIC } from './recorded-source.ts';
 import { StatusRecorder } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import { requireScope } from '../../accounts/identity/service-scope.ts';
+import { requireScope } from '../../accounts/identity/service-tokens/service-scope.ts';
 import { LeaderPresenceBoard } from './leader-presence-board.ts';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';

@@ -18,7 +18,7 @@ import { invariant } from '../../../core/invariant.ts';
 import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { ServiceToken } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
-import { suspendedTokenError } from '../../accounts/identity/service-tokens.ts';
+import { suspendedTokenError } from '../../accounts/identity/service-tokens/service-tokens.ts';
 import type { AccountLog, BackendPreload } from './backend-preload.ts';
 import type { ResolvedUser } from './contract.ts';
 import { GraceRevocations } from '../../accounts/access/grace-revocations.ts';

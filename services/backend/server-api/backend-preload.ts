@@ -16,7 +16,7 @@ import { CHUNK_ITEMS_MAX } from '../../../platform/system/time-slices.ts';
 import {
   TOKEN_COLUMNS,
   toServiceToken,
-} from '../../accounts/identity/adapters/pg-service-tokens.ts';
+} from '../../accounts/identity/service-tokens/pg-service-tokens.ts';
 import { parseParleyReference } from '../../accounts/identity/app-users/app-user-rules.ts';
 import type { Revocation, ServiceToken } from '../../accounts/identity/contract.ts';
 import type { AccountRow } from '../../accounts/identity/ports.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../api/codecs/server-methods.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
-import type { PgKeyedRequests } from '../../accounts/identity/adapters/pg-keyed-requests.ts';
+import type { PgKeyedRequests } from '../../accounts/identity/users/pg-keyed-requests.ts';
 import type { ServiceToken } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { CallAuditor } from './call-auditor.ts';

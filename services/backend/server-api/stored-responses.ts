@@ -7,7 +7,7 @@ import type {
   PgKeyedRequests,
   KeyedRequest,
   KeyClaim,
-} from '../../accounts/identity/adapters/pg-keyed-requests.ts';
+} from '../../accounts/identity/users/pg-keyed-requests.ts';
 import type { HandlerResponse } from './contract.ts';
 import { stringifySorted } from '../../../core/rules/custom-data.ts';
 import { encodeInSlices } from '../../../platform/system/time-slices.ts';

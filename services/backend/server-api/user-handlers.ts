@@ -20,8 +20,8 @@ import type { AppUser } from '../../accounts/identity/app-users/app-user-store.t
 import type { AppUserPatch, AppUsers } from '../../accounts/identity/app-users/app-users.ts';
 import type { Tokens } from '../../accounts/identity/contract.ts';
 import type { AccountRow } from '../../accounts/identity/ports.ts';
-import { dropExpiredStatus } from '../../accounts/identity/profile-details.ts';
-import { getCustomField } from '../../accounts/identity/profiles.ts';
+import { dropExpiredStatus } from '../../accounts/identity/profiles/profile-details.ts';
+import { getCustomField } from '../../accounts/identity/profiles/profiles.ts';
 import { checkName, checkStatusText, checkUrl } from '../../accounts/identity/text-rules.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import { readCustomChange } from './custom-patch.ts';

@@ -9,7 +9,7 @@ import {
   BATCH,
   encryptRows,
   type EncryptionOutcome,
-} from '../../accounts/identity/adapters/encrypt-rows.ts';
+} from '../../accounts/identity/users/encrypt-rows.ts';
 import { SCHEMA } from './webhook-schema.ts';
 
 type CreateCipher = (wrappedKey: Uint8Array) => FieldCipher;

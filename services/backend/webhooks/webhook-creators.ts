@@ -1,8 +1,11 @@
 /** Derives the suspension of a workspace's webhook from its creator's account, as for a service token. */
 import type { UserId } from '../../../core/ids.ts';
 import type { Database, Row, Statement } from '../../../platform/database/database.ts';
-import { CREATOR_HAS_LEFT, SUSPENDED_AT } from '../../accounts/identity/account-state.ts';
-import { findCreator, type TokenStores } from '../../accounts/identity/token-creators.ts';
+import { CREATOR_HAS_LEFT, SUSPENDED_AT } from '../../accounts/identity/users/account-state.ts';
+import {
+  findCreator,
+  type TokenStores,
+} from '../../accounts/identity/service-tokens/token-creators.ts';
 import type { Webhook } from './contract.ts';
 import { SCHEMA } from './webhook-schema.ts';
 

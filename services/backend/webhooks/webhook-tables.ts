@@ -21,8 +21,8 @@ import {
   readUserId,
   toUuid,
 } from '../../../platform/database/rows.ts';
-import type { EncryptionOutcome } from '../../accounts/identity/adapters/encrypt-rows.ts';
-import { toOptionalUuid } from '../../accounts/identity/adapters/pg-invite-queue.ts';
+import type { EncryptionOutcome } from '../../accounts/identity/users/encrypt-rows.ts';
+import { toOptionalUuid } from '../../accounts/identity/invitations/pg-invite-queue.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type {

@@ -11,7 +11,7 @@ import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import type { Topics } from '../events/topics.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
-import type { TokenStores } from '../../accounts/identity/token-creators.ts';
+import type { TokenStores } from '../../accounts/identity/service-tokens/token-creators.ts';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import { ApplicationFanout } from './application-fanout.ts';

@@ -21,7 +21,7 @@ import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';
-import { deriveImportedUserId } from '../../accounts/identity/imported-users.ts';
+import { deriveImportedUserId } from '../../accounts/identity/users/imported-users.ts';
 import { IMPORT_BOT } from '../contract.ts';
 import { checkImported, LATEST_ROW_TIME } from '../imported-groups.ts';
 import { digestText } from '../merge/content-digest.ts';

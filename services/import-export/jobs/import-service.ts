@@ -19,7 +19,7 @@ import { getOutboundProxy } from '../../../platform/outbound/proxy.ts';
 import { checkExpectedMemory } from './expected-memory.ts';
 import { findMemoryLimit } from '../../../platform/system/machine-resources.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
-import type { Administration } from '../../accounts/identity/administration.ts';
+import type { Administration } from '../../accounts/identity/users/administration.ts';
 import type { FileStore } from '../../media/ports.ts';
 
 interface ImportServiceOptions extends ServiceOptions {

@@ -21,7 +21,7 @@ import {
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { Conversation, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
-import { deriveImportedUserId } from '../../accounts/identity/imported-users.ts';
+import { deriveImportedUserId } from '../../accounts/identity/users/imported-users.ts';
 import type { AccessOptions } from '../access/contract.ts';
 import {
   narrowImportedGroup,

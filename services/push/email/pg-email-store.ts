@@ -11,9 +11,9 @@ import {
   type QueueTable,
   type RowLease,
 } from '../../../platform/jobs/table-queue.ts';
-import { IS_UNCLAIMED, PgClaims } from '../../accounts/identity/adapters/pg-claims.ts';
-import { PgSignIn } from '../../accounts/identity/adapters/pg-sign-in.ts';
-import { parseQuietDays, parseQuietHours } from '../../accounts/identity/quiet-hours.ts';
+import { IS_UNCLAIMED, PgClaims } from '../../accounts/identity/invitations/pg-claims.ts';
+import { PgSignIn } from '../../accounts/identity/sign-in/pg-sign-in.ts';
+import { parseQuietDays, parseQuietHours } from '../../accounts/identity/profiles/quiet-hours.ts';
 import { readAccountSettings } from '../account-settings.ts';
 import { toRawId } from '../candidates.ts';
 import { toUserId } from '../push-runtime.ts';

@@ -9,7 +9,7 @@ import {
   loadRows,
   readDump,
   replaceTables,
-} from '../../accounts/identity/adapters/accounts-dump.ts';
+} from '../../accounts/identity/users/accounts-dump.ts';
 import { readDatabaseOwner, writeDatabaseOwner } from '../inventory/ownership.ts';
 import { readAnyRow } from '../inventory/store-contents.ts';
 import { CREATE_UNDONE_ERASURES, DURABLE_TABLES, UNDONE_ERASURES } from '../inventory/tables.ts';

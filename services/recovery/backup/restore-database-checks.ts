@@ -4,7 +4,7 @@ import { ParleyError, toErrorMessage, wrapError } from '../../../core/errors.ts'
 import type { Database, Row } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';
 import { inTransaction, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
-import { hasAccounts } from '../../accounts/identity/adapters/accounts-dump.ts';
+import { hasAccounts } from '../../accounts/identity/users/accounts-dump.ts';
 import { readDatabaseOwner, readFileStoreOwner } from '../inventory/ownership.ts';
 import { countMissing, sumCounters, toCounters } from '../inventory/write-counters.ts';
 import type { BackupNode } from './backup-node.ts';

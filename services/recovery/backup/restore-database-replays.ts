@@ -1,5 +1,5 @@
 /** Makes the server write revocations, blocks and erasures again, after the logs have lost their latest entries. */
-import { PROFILE_PART } from '../../accounts/identity/erasure-store.ts';
+import { PROFILE_PART } from '../../accounts/identity/erasure/erasure-store.ts';
 
 /** Returns a statement for each table. The logs are complete up to `startAt`, an SQL expression. */
 export function buildReplays(

@@ -5,8 +5,8 @@
  * `next_NAME`, which hold the backups before and after the restore point, and `returned`, which lists the erased accounts
  * that return. In the statements, `t` is the real table, `b` is the base and `n` is the next backup.
  */
-import { HAS_IMPORTED_ID } from '../../accounts/identity/adapters/pg-claims.ts';
-import { INVITE_ID } from '../../accounts/identity/adapters/pg-invite-queue.ts';
+import { HAS_IMPORTED_ID } from '../../accounts/identity/invitations/pg-claims.ts';
+import { INVITE_ID } from '../../accounts/identity/invitations/pg-invite-queue.ts';
 import { buildReplays } from './restore-database-replays.ts';
 import { buildNotice } from './restore-report.ts';
 import type { StandardRule } from '../../../platform/service/tables.ts';

@@ -10,7 +10,7 @@ import {
   NAME_COLUMNS,
   readNames,
   toEncryptedColumns,
-} from '../../accounts/identity/adapters/name-columns.ts';
+} from '../../accounts/identity/users/name-columns.ts';
 import { CREATE_UNDONE_ERASURES, ERASURE } from '../inventory/tables.ts';
 import { buildReplays } from './restore-database-replays.ts';
 import type { RestorePoint } from './restore-database-rules.ts';

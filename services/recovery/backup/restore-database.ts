@@ -13,7 +13,7 @@ import {
   hasAccounts,
   loadRows,
   replaceTables,
-} from '../../accounts/identity/adapters/accounts-dump.ts';
+} from '../../accounts/identity/users/accounts-dump.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../inventory/ownership.ts';
 import { DURABLE_TABLES, resetRebuiltTables } from '../inventory/tables.ts';
 import type { BackupNode } from './backup-node.ts';

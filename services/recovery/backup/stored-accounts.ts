@@ -8,7 +8,7 @@ import {
   dumpAccounts,
   readDump,
   replaceTables,
-} from '../../accounts/identity/adapters/accounts-dump.ts';
+} from '../../accounts/identity/users/accounts-dump.ts';
 import {
   listRecordedFiles,
   type RecordedFile,

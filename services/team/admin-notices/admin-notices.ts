@@ -14,11 +14,11 @@ import {
 } from '../../../platform/database/rows.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { runEach } from '../../../platform/jobs/run-each.ts';
-import { LOCKED_LINKS } from '../../accounts/identity/account-state.ts';
+import { LOCKED_LINKS } from '../../accounts/identity/users/account-state.ts';
 import { listLosses } from '../../backend/events/event-losses.ts';
 import { queryWebhookSuspensions } from '../../backend/webhooks/webhook-creators.ts';
-import { BOT_SUSPENSIONS } from '../../accounts/identity/adapters/pg-bots.ts';
-import { SUSPENSIONS } from '../../accounts/identity/adapters/pg-service-tokens.ts';
+import { BOT_SUSPENSIONS } from '../../accounts/identity/bots/pg-bots.ts';
+import { SUSPENSIONS } from '../../accounts/identity/service-tokens/pg-service-tokens.ts';
 import { getReservedBytes } from '../../media/storage-limits.ts';
 import type { StorageSpace } from '../../media/storage-space.ts';
 import { ADMIN_NOTICES_JOB, type WorkspaceService } from '../contract.ts';

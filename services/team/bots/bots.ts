@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';
-import { CREATOR_HAS_LEFT } from '../../accounts/identity/account-state.ts';
+import { CREATOR_HAS_LEFT } from '../../accounts/identity/users/account-state.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
 import { type CallbackBot, type PostCallback, type Poster, BOT_JOB } from './contract.ts';

@@ -11,7 +11,7 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
-import { buildAccountState } from '../../accounts/identity/account-state.ts';
+import { buildAccountState } from '../../accounts/identity/users/account-state.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';

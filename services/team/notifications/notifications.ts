@@ -10,11 +10,11 @@ import type * as pb from '../../../proto/gen/parley/client/v1/notifications_pb.t
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { readText, toUuid } from '../../../platform/database/rows.ts';
-import { NameEncryption } from '../../accounts/identity/adapters/name-encryption.ts';
+import { NameEncryption } from '../../accounts/identity/users/name-encryption.ts';
 import type { Caller as IdentityCaller, QuietHours } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
-import { parseQuietDays, parseQuietHours } from '../../accounts/identity/quiet-hours.ts';
+import { parseQuietDays, parseQuietHours } from '../../accounts/identity/profiles/quiet-hours.ts';
 import {
   encryptKeywords,
   readAccountSettings,

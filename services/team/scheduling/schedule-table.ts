@@ -27,7 +27,7 @@ import {
   type QueueTable,
   type RowLease,
 } from '../../../platform/jobs/table-queue.ts';
-import { buildAccountState } from '../../accounts/identity/account-state.ts';
+import { buildAccountState } from '../../accounts/identity/users/account-state.ts';
 
 export interface Item extends Plain<pb.ScheduledItem> {
   /** The other user, if the message must create its direct conversation. Otherwise empty. */

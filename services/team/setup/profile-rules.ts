@@ -1,6 +1,6 @@
 /** Validates the workspace's name and logo. */
 import { badField } from '../../../api/validation/field-errors.ts';
-import type { StoredProfile } from '../../accounts/identity/adapters/pg-setup.ts';
+import type { StoredProfile } from '../../accounts/identity/users/pg-setup.ts';
 import { checkName } from '../../accounts/identity/text-rules.ts';
 
 const NAME_MAX = 50;

@@ -7,7 +7,10 @@ import type { GetUsageResponse } from '../../../proto/gen/parley/admin/v1/worksp
 import type { Statement } from '../../../platform/database/database.ts';
 import { readNumber, readTime } from '../../../platform/database/rows.ts';
 import { Job } from '../../../platform/jobs/job.ts';
-import { countActiveUsers, getActiveWindowMs } from '../../accounts/identity/session-walk.ts';
+import {
+  countActiveUsers,
+  getActiveWindowMs,
+} from '../../accounts/identity/sessions/session-walk.ts';
 import { USAGE_JOB } from '../contract.ts';
 import { toUsagePoint } from './usage-points.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';

@@ -17,7 +17,7 @@ import {
   readText,
   toUuid,
 } from '../../../platform/database/rows.ts';
-import { hashUsername } from '../../accounts/identity/adapters/name-columns.ts';
+import { hashUsername } from '../../accounts/identity/users/name-columns.ts';
 import type {
   NewUserGroup,
   UserGroup,

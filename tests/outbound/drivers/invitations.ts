@@ -1,10 +1,10 @@
 /** The queue is in memory. tests/system/accounts/claims.full.test.ts checks the same behavior in PostgreSQL. */
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
-import type { PgInviteQueue } from '../../../services/accounts/identity/adapters/pg-invite-queue.ts';
-import { MAIL_INTERVAL_MS } from '../../../services/accounts/identity/claims.ts';
-import { InvitationSender } from '../../../services/accounts/identity/invitation-sender.ts';
-import { Invitations } from '../../../services/accounts/identity/invitations.ts';
+import type { PgInviteQueue } from '../../../services/accounts/identity/invitations/pg-invite-queue.ts';
+import { MAIL_INTERVAL_MS } from '../../../services/accounts/identity/invitations/claims.ts';
+import { InvitationSender } from '../../../services/accounts/identity/invitations/invitation-sender.ts';
+import { Invitations } from '../../../services/accounts/identity/invitations/invitations.ts';
 import type { Driver, Scenario } from '../failure-contract.ts';
 import { startMailRelay } from './mail-relay.ts';
 

@@ -1,7 +1,7 @@
 /** The real mailer, and a mail server that refuses to relay to the bad items. */
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { startMockSmtp } from '../../../core/testing/mock-smtp.ts';
-import { SmtpMailer } from '../../../services/accounts/identity/adapters/smtp-mailer.ts';
+import { SmtpMailer } from '../../../services/accounts/identity/sign-in/smtp-mailer.ts';
 import type { Mailer } from '../../../services/accounts/identity/sign-in/email.ts';
 import type { Scenario } from '../failure-contract.ts';
 

@@ -4,7 +4,7 @@ import { ActiveCode, CODE_TTL_MS } from '../../../cluster/join/active-code.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
-import type { PgStores } from '../../../services/accounts/identity/adapters/pg-stores.ts';
+import type { PgStores } from '../../../services/accounts/identity/pg-stores.ts';
 import { PgEmailStore } from '../../../services/push/email/pg-email-store.ts';
 import type { Effect } from '../table.ts';
 import type { Walker } from '../walker.ts';

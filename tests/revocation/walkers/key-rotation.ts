@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { toParleyError } from '../../../core/errors.ts';
 import { LocalVerifier } from '../../../services/accounts/access/token-verifier.ts';
-import { AccessTokenVerifier } from '../../../services/accounts/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../../services/accounts/identity/sessions/access-token-verifier.ts';
 import type { Node } from '../../system/accounts/identity-fixture.ts';
 import {
   CLIENT_ORIGIN,

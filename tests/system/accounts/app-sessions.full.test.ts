@@ -1,4 +1,4 @@
-// @covers services/accounts/identity/app-users services/accounts/identity/adapters/pg-app-users
+// @covers services/accounts/identity/app-users services/accounts/identity/app-users/pg-app-users
 /** An application's users have no refresh token, so every page load and every expiry is a sign-in. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';

@@ -7,12 +7,12 @@ import { listMailAdvice } from '../../../admin/health/mail-advice.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
-import { Administration } from '../../../services/accounts/identity/administration.ts';
-import type { ImportedUser } from '../../../services/accounts/identity/imported-users.ts';
+import { Administration } from '../../../services/accounts/identity/users/administration.ts';
+import type { ImportedUser } from '../../../services/accounts/identity/users/imported-users.ts';
 import {
   toProviderUser,
   type Claims,
-} from '../../../services/accounts/identity/adapters/open-id-claims.ts';
+} from '../../../services/accounts/identity/sign-in/sso/open-id-claims.ts';
 import {
   MailError,
   type Email,

@@ -1,4 +1,4 @@
-// @covers services/accounts/identity/guests services/accounts/identity/sign-in/signup-policy
+// @covers services/accounts/identity/users/guests services/accounts/identity/sign-in/signup-policy
 /** Guests and the hourly sign-up limit. The test acts as a proxy, because private addresses are exempt. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

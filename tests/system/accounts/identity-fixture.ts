@@ -16,9 +16,9 @@ import {
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { NodeDirectory } from '../../../services/accounts/applications/node-directory.ts';
 import type { AuditEvent } from '../../../services/accounts/audit/contract.ts';
-import { ArgonPasswords } from '../../../services/accounts/identity/adapters/argon-passwords.ts';
+import { ArgonPasswords } from '../../../services/accounts/identity/passwords/argon-passwords.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
-import { PgStores } from '../../../services/accounts/identity/adapters/pg-stores.ts';
+import { PgStores } from '../../../services/accounts/identity/pg-stores.ts';
 import type {
   Caller,
   ContactChange,
@@ -26,10 +26,10 @@ import type {
   Tokens,
 } from '../../../services/accounts/identity/contract.ts';
 import { Identity } from '../../../services/accounts/identity/identity.ts';
-import { createSessionWalk } from '../../../services/accounts/identity/session-walk.ts';
+import { createSessionWalk } from '../../../services/accounts/identity/sessions/session-walk.ts';
 import type { Mailer } from '../../../services/accounts/identity/sign-in/email.ts';
-import type { ProviderUser } from '../../../services/accounts/identity/sign-in/provider.ts';
-import type { SessionOutageOptions } from '../../../services/accounts/identity/sessions.ts';
+import type { ProviderUser } from '../../../services/accounts/identity/sign-in/sso/provider.ts';
+import type { SessionOutageOptions } from '../../../services/accounts/identity/sessions/sessions.ts';
 
 export type IdentitySlice = ReturnType<typeof identitySlice>;
 

@@ -2,7 +2,7 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { AccessTokenVerifier } from '../../../services/accounts/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../../services/accounts/identity/sessions/access-token-verifier.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { migrate, MIGRATION_LOCK } from '../../../platform/database/migrate.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';

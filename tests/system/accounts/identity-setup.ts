@@ -4,7 +4,7 @@
  */
 import { after, before, beforeEach } from 'mocha';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
-import type { PgStores } from '../../../services/accounts/identity/adapters/pg-stores.ts';
+import type { PgStores } from '../../../services/accounts/identity/pg-stores.ts';
 import type { SignInResult } from '../../../services/accounts/identity/contract.ts';
 import { IdentityFixture, type Node } from './identity-fixture.ts';
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type UserId } from '../../../core/ids.ts';
-import { AccessTokenVerifier } from '../../../services/accounts/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../../services/accounts/identity/sessions/access-token-verifier.ts';
 import { pruneSessions, toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { IdentityGateway } from '../../../server/accounts/identity-port.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { Caller, User, UserPatch } from '../../../services/accounts/identity/contract.ts';
-import { importUsers } from '../../../services/accounts/identity/imported-users.ts';
+import { importUsers } from '../../../services/accounts/identity/users/imported-users.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';

@@ -10,8 +10,8 @@ import {
   ProviderAccounts,
   deriveUsername,
   type ProviderRules,
-} from '../../../services/accounts/identity/sign-in/provider-accounts.ts';
-import type { ProviderUser } from '../../../services/accounts/identity/sign-in/provider.ts';
+} from '../../../services/accounts/identity/sign-in/sso/provider-accounts.ts';
+import type { ProviderUser } from '../../../services/accounts/identity/sign-in/sso/provider.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller, type Node, type IdentitySlice } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';

@@ -9,7 +9,7 @@ import { encodeId } from '../../../core/ids.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { CreateScheduledRequestSchema } from '../../../proto/gen/parley/client/v1/schedule_pb.ts';
 import { resolveCaller } from '../../../api/methods/caller.ts';
-import { Administration } from '../../../services/accounts/identity/administration.ts';
+import { Administration } from '../../../services/accounts/identity/users/administration.ts';
 import type { Caller } from '../../../services/accounts/identity/contract.ts';
 import { ScheduleTable } from '../../../services/team/scheduling/schedule-table.ts';
 import { toCaller } from './identity-fixture.ts';

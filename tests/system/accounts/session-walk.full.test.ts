@@ -1,4 +1,4 @@
-// @covers platform/jobs/table-walk services/accounts/identity/session-walk services/push/expired-sessions
+// @covers platform/jobs/table-walk services/accounts/identity/sessions/session-walk services/push/expired-sessions
 /** Tests the walks over tables of several pages, on nodes that share only PostgreSQL. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
@@ -10,7 +10,7 @@ import {
   countActiveUsers,
   createSessionWalk,
   type SessionWalkOptions,
-} from '../../../services/accounts/identity/session-walk.ts';
+} from '../../../services/accounts/identity/sessions/session-walk.ts';
 import { createExpiryWalk } from '../../../services/push/expired-sessions.ts';
 import { PushTables } from '../../../services/push/push-tables.ts';
 import { buildAccountSeed } from '../../cluster/seed-accounts.ts';

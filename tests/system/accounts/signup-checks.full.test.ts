@@ -7,7 +7,7 @@ import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { SignupCheck } from '../../../services/accounts/identity/contract.ts';
 import { ApprovalQueue } from '../../../services/accounts/identity/sign-in/approval-queue.ts';
 import type { Email } from '../../../services/accounts/identity/sign-in/email.ts';
-import type { ProviderUser } from '../../../services/accounts/identity/sign-in/provider.ts';
+import type { ProviderUser } from '../../../services/accounts/identity/sign-in/sso/provider.ts';
 import { SignupApprovals } from '../../../services/accounts/identity/sign-in/signup-approvals.ts';
 import type { Node } from './identity-fixture.ts';
 import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from './identity-setup.ts';

@@ -1,6 +1,6 @@
 /** A WebAuthn authenticator for `localhost` with an Ed25519 key, which always verifies its user. */
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
-import type { PasskeySecret } from '../../../services/accounts/identity/adapters/pg-factors.ts';
+import type { PasskeySecret } from '../../../services/accounts/identity/sign-in/pg-factors.ts';
 // Import this library up front. The server loads it lazily, and it defines globals, which Mocha would report as leaks
 // during a test.
 import '@simplewebauthn/server';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { hashUsername } from '../../../services/accounts/identity/adapters/name-columns.ts';
-import { buildAccountRow } from '../../../services/accounts/identity/accounts.ts';
+import { hashUsername } from '../../../services/accounts/identity/users/name-columns.ts';
+import { buildAccountRow } from '../../../services/accounts/identity/users/accounts.ts';
 import { UserGroupTable } from '../../../services/team/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node } from './identity-fixture.ts';
 

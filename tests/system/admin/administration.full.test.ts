@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { encodeId, newId } from '../../../core/ids.ts';
-import { Administration } from '../../../services/accounts/identity/administration.ts';
+import { Administration } from '../../../services/accounts/identity/users/administration.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
 import { toCaller } from '../accounts/identity-fixture.ts';
 import { assertRejected } from '../accounts/rejection.ts';

@@ -1,4 +1,4 @@
-// @covers admin/setup-service services/accounts/identity/accounts services/team/notifications
+// @covers admin/setup-service services/accounts/identity/users/accounts services/team/notifications
 /** The layout and notification level that the workspace type gives to new users. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

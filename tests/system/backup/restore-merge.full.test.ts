@@ -38,7 +38,7 @@ import type { DatabaseTarget } from '../../../platform/database/database-target.
 import { migrate } from '../../../platform/database/migrate.ts';
 import { readId, toUuid } from '../../../platform/database/rows.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';
-import { Administration } from '../../../services/accounts/identity/administration.ts';
+import { Administration } from '../../../services/accounts/identity/users/administration.ts';
 import type { AppUser } from '../../../services/accounts/identity/app-users/app-user-store.ts';
 import type { Tokens } from '../../../services/accounts/identity/contract.ts';
 import {

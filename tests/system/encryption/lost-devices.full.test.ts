@@ -1,4 +1,4 @@
-// @covers clients/sdk/src/e2ee clients/sdk/src/encrypted clients/sdk/src/internal/encryption services/accounts/identity/adapters/pg-public-keys
+// @covers clients/sdk/src/e2ee clients/sdk/src/encrypted clients/sdk/src/internal/encryption services/accounts/identity/keys/pg-public-keys
 // @no-rerun
 /** A family loses devices in every order. Each step compares what the screens promise with what the user can later read. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers clients/sdk/src/e2ee clients/sdk/src/lazy-e2ee services/accounts/identity/adapters/pg-public-keys
+// @covers clients/sdk/src/e2ee clients/sdk/src/lazy-e2ee services/accounts/identity/keys/pg-public-keys
 /** A new device replaces an account's keys only while nothing depends on them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,4 @@
-// @covers services/import-export cli/import- services/accounts/identity/imported-users
+// @covers services/import-export cli/import- services/accounts/identity/users/imported-users
 // @no-rerun
 /** Imports threads without their first message, and data at the server's own limits. */
 import assert from 'node:assert/strict';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import type { PgStores } from '../../../services/accounts/identity/adapters/pg-stores.ts';
+import type { PgStores } from '../../../services/accounts/identity/pg-stores.ts';
 import type { Caller } from '../../../services/accounts/identity/contract.ts';
 import type { Identity } from '../../../services/accounts/identity/identity.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/push services/accounts/identity/adapters/pg-erasures
+// @covers services/push services/accounts/identity/erasure/pg-erasures
 /** Tests the push tables against PostgreSQL. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -8,7 +8,7 @@ import { getSlot, SLOT_COUNT } from '../../../core/ids.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { Database, type Row, type Value } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
-import { NameEncryption } from '../../../services/accounts/identity/adapters/name-encryption.ts';
+import { NameEncryption } from '../../../services/accounts/identity/users/name-encryption.ts';
 import { toRawId } from '../../../services/push/candidates.ts';
 import { PgUnreadStore } from '../../../services/push/pg-unread-store.ts';
 import {

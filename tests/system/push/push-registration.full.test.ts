@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
-import { NameEncryption } from '../../../services/accounts/identity/adapters/name-encryption.ts';
+import { NameEncryption } from '../../../services/accounts/identity/users/name-encryption.ts';
 import type { Caller } from '../../../services/accounts/identity/contract.ts';
 import type { PushTarget } from '../../../services/push/contract.ts';
 import { PushTables } from '../../../services/push/push-tables.ts';

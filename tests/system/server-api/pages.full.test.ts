@@ -1,4 +1,4 @@
-// @covers services/backend/server-api/pages.ts core/paging/time-pages.ts gateways/rest/plain services/accounts/identity/key-rotation.ts
+// @covers services/backend/server-api/pages.ts core/paging/time-pages.ts gateways/rest/plain services/accounts/identity/keys/key-rotation.ts
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { newId } from '../../../core/ids.ts';

@@ -12,7 +12,7 @@ import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts'
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
 import { Database } from '../../../platform/database/database.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { PgKeyedRequests } from '../../../services/accounts/identity/adapters/pg-keyed-requests.ts';
+import { PgKeyedRequests } from '../../../services/accounts/identity/users/pg-keyed-requests.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { createServiceToken } from './backend.ts';

@@ -11,14 +11,14 @@ import { ParleyError, toParleyError } from '../../../../core/errors.ts';
 import { decodeId, type UserId } from '../../../../core/ids.ts';
 import { invariant } from '../../../../core/invariant.ts';
 import { DEFAULT_ROLE } from '../../../../core/rules/permissions.ts';
-import type { AccountEraser } from '../account-eraser.ts';
-import { buildAccountRow } from '../accounts.ts';
-import type { PgStores } from '../adapters/pg-stores.ts';
+import type { AccountEraser } from '../erasure/account-eraser.ts';
+import { buildAccountRow } from '../users/accounts.ts';
+import type { PgStores } from '../pg-stores.ts';
 import type { Tokens } from '../contract.ts';
 import { newDeviceId, newUserId } from '../new-ids.ts';
 import type { AccountRow } from '../ports.ts';
-import { dropExpiredStatus, omitStatus } from '../profile-details.ts';
-import type { SessionLimits, Sessions } from '../sessions.ts';
+import { dropExpiredStatus, omitStatus } from '../profiles/profile-details.ts';
+import type { SessionLimits, Sessions } from '../sessions/sessions.ts';
 import {
   checkExternalName,
   getAppRole,

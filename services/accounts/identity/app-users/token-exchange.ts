@@ -1,11 +1,11 @@
 /** Exchanges an application's JWT for a session, and creates the user on first use. */
 import { ParleyError } from '../../../../core/errors.ts';
 import { invariant } from '../../../../core/invariant.ts';
-import type { AccountAudit } from '../account-audit.ts';
-import type { PgAppUsers } from '../adapters/pg-app-users.ts';
+import type { AccountAudit } from '../users/account-audit.ts';
+import type { PgAppUsers } from './pg-app-users.ts';
 import type { ExchangeRequest, Origin, Tokens } from '../contract.ts';
-import type { Sessions } from '../sessions.ts';
-import { sanitizeDisplayName } from '../sign-in/provider-accounts.ts';
+import type { Sessions } from '../sessions/sessions.ts';
+import { sanitizeDisplayName } from '../sign-in/sso/provider-accounts.ts';
 import { checkUrl } from '../text-rules.ts';
 import type { ApplicationScope } from './app-user-rules.ts';
 import type { AppUser } from './app-user-store.ts';

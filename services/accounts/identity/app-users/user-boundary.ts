@@ -8,7 +8,7 @@ import { BoundedMap } from '../../../../core/collections/bounded-map.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { SYSTEM_USER_ID } from '../../../../core/rules/system-user.ts';
 import type { ApplicationDirectory } from '../../applications/contract.ts';
-import type { PgAccounts } from '../adapters/pg-accounts.ts';
+import type { PgAccounts } from '../users/pg-accounts.ts';
 import { ANONYMOUS_CALLER } from '../nobody.ts';
 import type { AccountRow } from '../ports.ts';
 

@@ -1,7 +1,7 @@
 /** Filters for an application's users. The index stores hashes of the terms, so their format must never change. */
 import { listCustomTerms } from '../../../../core/rules/custom-filter.ts';
 import { splitName, splitQuery } from '../../../../core/portable/search/name-search.ts';
-import { getCustomField } from '../profiles.ts';
+import { getCustomField } from '../profiles/profiles.ts';
 import { getAppRole } from './app-user-rules.ts';
 import type { AppUser } from './app-user-store.ts';
 

@@ -1,7 +1,7 @@
 /** Manages an account's email address. A new address is only stored once the user has entered the code that was sent to it. */
 import { ParleyError } from '../../../../core/errors.ts';
-import type { Accounts } from '../accounts.ts';
-import type { PgSignIn } from '../adapters/pg-sign-in.ts';
+import type { Accounts } from '../users/accounts.ts';
+import type { PgSignIn } from './pg-sign-in.ts';
 import type { Caller } from '../contract.ts';
 import { verifyCode } from './codes.ts';
 import type { EmailCodes } from './email-codes.ts';

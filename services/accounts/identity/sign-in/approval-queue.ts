@@ -8,7 +8,7 @@ import type {
   Applicant,
   ApplicantKey,
   SignupRequest,
-} from '../adapters/pg-signup-requests.ts';
+} from './pg-signup-requests.ts';
 import type { Origin } from '../contract.ts';
 import { getPublicAddress } from './signup-policy.ts';
 

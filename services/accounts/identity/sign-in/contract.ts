@@ -1,5 +1,5 @@
 /** The requests and results of sign-in methods other than a plain password. */
-import type { FactorKind } from '../adapters/pg-factors.ts';
+import type { FactorKind } from './pg-factors.ts';
 import type { DeviceInput, SignInResult } from '../contract.ts';
 
 export interface BeginProviderRequest {

@@ -8,7 +8,7 @@ import type {
   RegistrationResponseJSON as Registration,
 } from '@simplewebauthn/server';
 import { ParleyError, fieldError } from '../../../../core/errors.ts';
-import type { PasskeySecret, FactorRow } from '../adapters/pg-factors.ts';
+import type { PasskeySecret, FactorRow } from './pg-factors.ts';
 import { wrongCodeError } from './codes.ts';
 import type { RedirectRules } from './redirects.ts';
 

@@ -4,9 +4,9 @@
  */
 import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import type { AccountAudit } from '../account-audit.ts';
-import type { PgAccounts } from '../adapters/pg-accounts.ts';
-import { rejectCommonPassword } from '../common-passwords.ts';
+import type { AccountAudit } from '../users/account-audit.ts';
+import type { PgAccounts } from '../users/pg-accounts.ts';
+import { rejectCommonPassword } from '../passwords/common-passwords.ts';
 import type { DeviceInput, Origin, SignInResult } from '../contract.ts';
 import type { AccountRow } from '../ports.ts';
 import type { AccountEmailOptions } from './account-email.ts';

@@ -1,6 +1,6 @@
 /** The allowed redirect targets: this server's own pages, and those of clients that the operator has approved. */
 import { type ParleyError, fieldError } from '../../../../core/errors.ts';
-import { readGroupCode } from '../group-signup-codes.ts';
+import { readGroupCode } from '../invitations/group-signup-codes.ts';
 
 export interface RedirectRules {
   /** The URL at which users reach this server. If empty, the server is assumed to be reachable only on this machine. */

@@ -1,9 +1,9 @@
 /** Operator actions for managing how users sign in. */
 import type { UserId } from '../../../../core/ids.ts';
-import type { PgAccounts } from '../adapters/pg-accounts.ts';
-import type { PgFactors, FactorKind } from '../adapters/pg-factors.ts';
-import type { PgProviderLinks } from '../adapters/pg-provider-links.ts';
-import type { PgSignIn } from '../adapters/pg-sign-in.ts';
+import type { PgAccounts } from '../users/pg-accounts.ts';
+import type { PgFactors, FactorKind } from './pg-factors.ts';
+import type { PgProviderLinks } from './sso/pg-provider-links.ts';
+import type { PgSignIn } from './pg-sign-in.ts';
 
 interface SignInAdminOptions {
   readonly store: PgSignIn;

@@ -1,8 +1,8 @@
 /** Dependencies shared by password sign-in and all other sign-in methods. */
 import type { Clock } from '../../../../core/clock.ts';
 import type { AuditLog } from '../../audit/contract.ts';
-import type { PgStores } from '../adapters/pg-stores.ts';
-import type { LoginThrottle } from '../login-throttle.ts';
+import type { PgStores } from '../pg-stores.ts';
+import type { LoginThrottle } from '../passwords/login-throttle.ts';
 import { ApprovalQueue } from './approval-queue.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';

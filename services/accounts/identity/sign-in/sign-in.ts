@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethods } from '../../../../api/routines/ports.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { decodeUuid } from '../../../../core/ids.ts';
-import type { AccountAudit } from '../account-audit.ts';
-import { hashClaimCode, hashInviteCode } from '../accounts.ts';
-import type { InviteState } from '../adapters/pg-invite-queue.ts';
-import { readClaimedUser } from '../claim-codes.ts';
+import type { AccountAudit } from '../users/account-audit.ts';
+import { hashClaimCode, hashInviteCode } from '../users/accounts.ts';
+import type { InviteState } from '../invitations/pg-invite-queue.ts';
+import { readClaimedUser } from '../invitations/claim-codes.ts';
 import type { Caller, Origin, SignInResult } from '../contract.ts';
 import { verifyCode } from './codes.ts';
 import type {
@@ -29,8 +29,8 @@ import {
 import type { SignupRules } from './signup-policy.ts';
 import { AccountEmail, type SetEmailRequest } from './account-email.ts';
 import type { RedirectRules } from './redirects.ts';
-import type { ProviderRules } from './provider-accounts.ts';
-import { ProviderSignIn, type ProviderSignInOptions } from './provider-sign-in.ts';
+import type { ProviderRules } from './sso/provider-accounts.ts';
+import { ProviderSignIn, type ProviderSignInOptions } from './sso/provider-sign-in.ts';
 import type { SignInTools } from './sign-in-tools.ts';
 import type { FactorStep, SignupStep, PasskeyStep, ProviderStep } from './steps.ts';
 import type { AddFactorRequest, FactorRules, NewFactor } from './two-factor.ts';

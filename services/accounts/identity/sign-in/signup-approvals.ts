@@ -2,11 +2,11 @@
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError, toParleyError, fieldError } from '../../../../core/errors.ts';
 import { decodeUuid, type UserId } from '../../../../core/ids.ts';
-import { buildAccountRow } from '../accounts.ts';
-import type { PgSignupRequests, SignupRequest } from '../adapters/pg-signup-requests.ts';
+import { buildAccountRow } from '../users/accounts.ts';
+import type { PgSignupRequests, SignupRequest } from './pg-signup-requests.ts';
 import type { Mailer } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
-import { listUsernameVariants } from './provider-accounts.ts';
+import { listUsernameVariants } from './sso/provider-accounts.ts';
 
 interface SignupApprovalsOptions {
   readonly store: PgSignupRequests;

@@ -2,8 +2,8 @@
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { isLoopbackHost } from '../../../../platform/config/node-address.ts';
-import type { InviteState } from '../adapters/pg-invite-queue.ts';
-import { readGroupCode } from '../group-signup-codes.ts';
+import type { InviteState } from '../invitations/pg-invite-queue.ts';
+import { readGroupCode } from '../invitations/group-signup-codes.ts';
 import type { Origin, SignupCheck, SignupMode, SignupTerms, SignUpRequest } from '../contract.ts';
 import { isPublic } from '../../../../platform/outbound/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';

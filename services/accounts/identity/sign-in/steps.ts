@@ -6,9 +6,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import type { StepStore } from '../adapters/pg-sign-in.ts';
+import type { StepStore } from './pg-sign-in.ts';
 import type { AccountRow } from '../ports.ts';
-import type { PageOptions, ProviderSecrets } from './provider.ts';
+import type { PageOptions, ProviderSecrets } from './sso/provider.ts';
 
 /** The state that one sign-in call passes to the next. */
 export interface ProviderStep {
