@@ -7,7 +7,7 @@ import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { BackupSchema, ListBackupsResponseSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Backup, BackupTest } from '../services/recovery/backup/contract.ts';
-import { embedCredentials } from '../services/recovery/backup/backup-location.ts';
+import { embedCredentials } from '../services/recovery/backup/store/backup-location.ts';
 import { createLogger } from '../server/monitoring/log.ts';
 import { describeCondition, formatCoverage, formatTestReport } from './backup-report.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
@@ -127,14 +127,14 @@ async function runLocally(
     };
   };
   if (act === 'make') {
-    const { createBackup } = await import('../services/recovery/backup/create-backup.ts');
+    const { createBackup } = await import('../services/recovery/backup/create/create-backup.ts');
     if (config.clusterNodes.length > 0)
       printMessage(
         'This node is stopped, so the backup contains only its own shards, as they were when it stopped. To back up the cluster, use a running node.',
       );
     return shaped(await createBackup({ node, backups, onProgress }));
   }
-  const { testBackup } = await import('../services/recovery/backup/test-backup.ts');
+  const { testBackup } = await import('../services/recovery/backup/create/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
   const readAll = command.getOptionValue('readAll') === true;
   const { backup, test: tested } = await testBackup({ node, backups, log, readAll, onProgress });
@@ -186,8 +186,8 @@ async function fetchBackups(
     });
     if (fromServer !== undefined && fromServer.place !== '') return fromServer;
   }
-  const { openBackups } = await import('../services/recovery/backup/open-backups.ts');
-  const { describeBackups } = await import('../services/recovery/backup/list-backups.ts');
+  const { openBackups } = await import('../services/recovery/backup/store/open-backups.ts');
+  const { describeBackups } = await import('../services/recovery/backup/store/list-backups.ts');
   const backups = await openBackups(
     { config: loadSettings(command), env: process.env },
     given,

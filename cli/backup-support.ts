@@ -3,7 +3,7 @@ import { constants, setPriority } from 'node:os';
 import type { Command } from 'commander';
 import type { Config } from '../platform/config/config.ts';
 import type { BackupNode } from '../services/recovery/backup/backup-node.ts';
-import type { BackupStore } from '../services/recovery/backup/backup-store.ts';
+import type { BackupStore } from '../services/recovery/backup/store/backup-store.ts';
 import { loadSettings } from './command-support.ts';
 import { Progress } from './progress.ts';
 
@@ -18,7 +18,7 @@ export async function openBackupStore(
 ): Promise<{ readonly config: Config; readonly node: BackupNode; readonly backups: BackupStore }> {
   const config = loadSettings(command);
   const { getOwnFolder, openBackups, openDestination } = await import(
-    '../services/recovery/backup/open-backups.ts'
+    '../services/recovery/backup/store/open-backups.ts'
   );
   // Lower the priority so that user traffic comes first.
   setPriority(constants.priority.PRIORITY_BELOW_NORMAL);

@@ -84,7 +84,7 @@ export function recoverCommand(): Command {
 async function fitDatabase(config: Config, log: Logger): Promise<void> {
   const { createBackupNode } = await import('../server/workers/backup-node.ts');
   const { resetAfterRecovery } = await import(
-    '../services/recovery/backup/restore-database-positions.ts'
+    '../services/recovery/backup/restore/restore-database-positions.ts'
   );
   await resetAfterRecovery(createBackupNode(config), log).catch((error: unknown) =>
     printMessage(

@@ -7,7 +7,7 @@ import { parseNodeAddresses, type Config } from '../platform/config/config.ts';
 import { formatNodeList } from '../platform/config/node-lists.ts';
 import { getSettingsPath } from '../platform/config/settings-file.ts';
 import { createLogger } from '../server/monitoring/log.ts';
-import type { RestoreResult } from '../services/recovery/backup/restore.ts';
+import type { RestoreResult } from '../services/recovery/backup/restore/restore.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
 import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { confirm } from './confirm.ts';
@@ -78,7 +78,7 @@ export function restoreCommand(): Command {
     if (!restored.isWhole) process.exitCode = EXIT_PARTIAL;
     const { backup, untilMs, ...details } = restored;
     const { describeMissingSegments } = await import(
-      '../services/recovery/backup/archived-history.ts'
+      '../services/recovery/backup/create/archived-history.ts'
     );
     printResult(options, { backupId: backup.id, untilTimeMs: untilMs, dryRun, ...details }, () => {
       printMessage(
@@ -128,8 +128,8 @@ async function runRestore(
   const { config, node, backups } = await openBackupStore(command, place);
   const restore =
     options.dryRun === true
-      ? (await import('../services/recovery/backup/dry-run.ts')).dryRunRestore
-      : (await import('../services/recovery/backup/restore.ts')).restoreBackup;
+      ? (await import('../services/recovery/backup/restore/dry-run.ts')).dryRunRestore
+      : (await import('../services/recovery/backup/restore/restore.ts')).restoreBackup;
   let bar: ProgressBar | undefined;
   const restored = await restore({
     ...{ ...options, node, log: createLogger(config.logLevel, 'restore') },
@@ -240,14 +240,14 @@ async function restoreHistory(
   options: RestoreOptions,
 ): Promise<void> {
   const { node, backups: all } = await openBackupStore(command, place);
-  const { PartRepair } = await import('../services/recovery/backup/parity.ts');
+  const { PartRepair } = await import('../services/recovery/backup/store/parity.ts');
   const { backups } = new PartRepair(all.withoutEpochs(options.ignoreEpoch ?? []));
-  const { assertNoFork } = await import('../services/recovery/backup/forks.ts');
+  const { assertNoFork } = await import('../services/recovery/backup/store/forks.ts');
   assertNoFork((await backups.list()).backups, options.at);
-  const { prepareRestore } = await import('../services/recovery/backup/restore.ts');
-  const { listAllFiles } = await import('../services/recovery/backup/restored-data.ts');
+  const { prepareRestore } = await import('../services/recovery/backup/restore/restore.ts');
+  const { listAllFiles } = await import('../services/recovery/backup/restore/restored-data.ts');
   const { describeMissingSegments, restoreArchive } = await import(
-    '../services/recovery/backup/archived-history.ts'
+    '../services/recovery/backup/create/archived-history.ts'
   );
   const { base, stores } = await prepareRestore({ node, backups, atMs: options.at });
   const files = listAllFiles(

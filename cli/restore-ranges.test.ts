@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Backup } from '../services/recovery/backup/contract.ts';
-import { findReach } from '../services/recovery/backup/reachable-times.ts';
+import { findReach } from '../services/recovery/backup/restore/reachable-times.ts';
 import { formatRestoreRanges } from './restore-ranges.ts';
 
 /** By default, the backups are one second apart, and their logs are complete. */

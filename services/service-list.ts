@@ -67,7 +67,7 @@ export const TABLES: ReadonlyMap<string, TableDeclaration> = new Map(
   DECLARATIONS.flatMap(({ tables }) => Object.entries(tables)),
 );
 
-/** The tables that need their own rule in recovery/backup/restore-database-rules.ts. */
+/** The tables that need their own rule in recovery/backup/restore/restore-database-rules.ts. */
 export type CustomMergedTable<T = (typeof ALL)[number]['tables']> = T extends unknown
   ? { [Name in keyof T]: T[Name] extends { restore: 'custom' } ? Name : never }[keyof T]
   : never;

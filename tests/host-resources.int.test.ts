@@ -37,7 +37,7 @@ describe('the resources of the host', () => {
         'platform/postgres/postmaster.ts',
         'platform/data-directory/process-state.ts',
         // This starts a shell that removes a folder.
-        'services/recovery/backup/dry-run-folder.ts',
+        'services/recovery/backup/restore/dry-run-folder.ts',
         // These run in a guarded process.
         'services/media/ffmpeg.ts',
         'services/media/scan-command.ts',

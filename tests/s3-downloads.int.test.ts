@@ -5,10 +5,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'mocha';
-import { S3Storage } from '../services/recovery/backup/adapters/s3-storage.ts';
+import { S3Storage } from '../services/recovery/backup/store/s3-storage.ts';
 import type { BackupNode } from '../services/recovery/backup/backup-node.ts';
-import { checkRestoreTargets } from '../services/recovery/backup/restore-database-checks.ts';
-import { storeFiles, type StoreFilesOptions } from '../services/recovery/backup/stored-files.ts';
+import { checkRestoreTargets } from '../services/recovery/backup/restore/restore-database-checks.ts';
+import {
+  storeFiles,
+  type StoreFilesOptions,
+} from '../services/recovery/backup/create/stored-files.ts';
 import type { Database } from '../platform/database/database.ts';
 import { readId } from '../platform/database/rows.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';

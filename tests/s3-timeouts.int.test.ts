@@ -5,7 +5,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
-import { S3Storage } from '../services/recovery/backup/adapters/s3-storage.ts';
+import { S3Storage } from '../services/recovery/backup/store/s3-storage.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import { waitFor } from '../core/testing/wait-for.ts';

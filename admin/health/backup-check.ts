@@ -3,9 +3,9 @@ import type { Plain } from '../../proto/codec.ts';
 import type { BackupStatus } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Probe } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { Backup } from '../../services/recovery/backup/contract.ts';
-import { isInFuture, toBackupNumber } from '../../services/recovery/backup/backup-order.ts';
-import { type DamageSummary, isInEpoch } from '../../services/recovery/backup/damage.ts';
-import { findRivalBackup } from '../../services/recovery/backup/forks.ts';
+import { isInFuture, toBackupNumber } from '../../services/recovery/backup/store/backup-order.ts';
+import { type DamageSummary, isInEpoch } from '../../services/recovery/backup/store/damage.ts';
+import { findRivalBackup } from '../../services/recovery/backup/store/forks.ts';
 import type { CheckResult, Facts, Finding } from './contract.ts';
 import { formatCount, formatIdList, formatTime } from './wording.ts';
 

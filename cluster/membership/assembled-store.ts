@@ -20,7 +20,7 @@ import { SLOT_COUNT, type ReplicaId, type ShardId } from '../../core/ids.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import { MIB } from '../../core/units.ts';
 import type { StoreAssembly, StoreSource } from '../../services/recovery/backup/backup-node.ts';
-import { STORE } from '../../services/recovery/backup/data-files.ts';
+import { STORE } from '../../services/recovery/backup/create/data-files.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import { openKeyFile, type KeyEncryptionKey } from '../../storage-engine/key-file.ts';

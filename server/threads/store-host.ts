@@ -48,7 +48,7 @@ import { RemoteWal } from '../../storage-engine/wal/remote-wal.ts';
 import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import type { SyncReply, SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import type { WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import { pinFiles, isSegment } from '../../services/recovery/backup/pin-files.ts';
+import { pinFiles, isSegment } from '../../services/recovery/backup/create/pin-files.ts';
 import { MessagePortLink } from '../../cluster/links/message-port-link.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { assertLogEngineTls } from '../../platform/config/store-tls.ts';

@@ -15,15 +15,15 @@ import { NOOP_LOGGER as log } from '../../core/monitoring/observe.ts';
 import { MIB } from '../../core/units.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { createBackup } from '../../services/recovery/backup/create-backup.ts';
-import { assertNoFork } from '../../services/recovery/backup/forks.ts';
+import { createBackup } from '../../services/recovery/backup/create/create-backup.ts';
+import { assertNoFork } from '../../services/recovery/backup/store/forks.ts';
 import {
   isKnownDestination,
   openBackups,
   openDestination,
-} from '../../services/recovery/backup/open-backups.ts';
-import { restoreBackup } from '../../services/recovery/backup/restore.ts';
-import { testBackup } from '../../services/recovery/backup/test-backup.ts';
+} from '../../services/recovery/backup/store/open-backups.ts';
+import { restoreBackup } from '../../services/recovery/backup/restore/restore.ts';
+import { testBackup } from '../../services/recovery/backup/create/test-backup.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';

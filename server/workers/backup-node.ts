@@ -15,7 +15,7 @@ import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { createAccountsAccess } from './restored-accounts.ts';
 import { RestoredStore } from './restored-store.ts';
 import { openHistoryTable } from '../../platform/data-directory/open-history.ts';
-import { openStubs } from '../../services/recovery/backup/open-stubs.ts';
+import { openStubs } from '../../services/recovery/backup/create/open-stubs.ts';
 
 export function createBackupNode(config: Config): BackupNode {
   return {

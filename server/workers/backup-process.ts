@@ -12,17 +12,17 @@ import {
   collectShares,
   contributeShare,
   ShareError,
-} from '../../services/recovery/backup/cluster-shares.ts';
-import { createBackup } from '../../services/recovery/backup/create-backup.ts';
+} from '../../services/recovery/backup/create/cluster-shares.ts';
+import { createBackup } from '../../services/recovery/backup/create/create-backup.ts';
 import {
   getOwnFolder,
   isKnownDestination,
   openBackups,
   openDestination,
   openNodeFolders,
-} from '../../services/recovery/backup/open-backups.ts';
+} from '../../services/recovery/backup/store/open-backups.ts';
 import { createProgressWriter } from '../../services/recovery/backup/backup-progress.ts';
-import { testBackup } from '../../services/recovery/backup/test-backup.ts';
+import { testBackup } from '../../services/recovery/backup/create/test-backup.ts';
 import { createBackupNode } from './backup-node.ts';
 import { applyProxySettings } from '../../platform/config/proxy-settings.ts';
 import { readSecretFile } from '../../platform/system/file-text.ts';

@@ -5,7 +5,7 @@ import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import type { BackupPeers } from '../../services/recovery/backup/backup-coordinator.ts';
+import type { BackupPeers } from '../../services/recovery/backup/create/backup-coordinator.ts';
 import type { BackupProcess } from '../../services/recovery/backup/backup-runner.ts';
 import { Backups } from '../../services/recovery/backup/backups.ts';
 import { BrokerClient } from '../../platform/broker-client/broker-client.ts';

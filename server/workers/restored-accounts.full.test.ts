@@ -5,12 +5,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { MERGE_RULES } from '../../services/recovery/backup/restore-database-rules.ts';
-import { CREATE_NOTICES, readNotices } from '../../services/recovery/backup/restore-report.ts';
+import { MERGE_RULES } from '../../services/recovery/backup/restore/restore-database-rules.ts';
+import {
+  CREATE_NOTICES,
+  readNotices,
+} from '../../services/recovery/backup/restore/restore-report.ts';
 import {
   createDurableTables,
   withDatabase,
-} from '../../services/recovery/backup/stored-accounts.ts';
+} from '../../services/recovery/backup/create/stored-accounts.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
 import { readAnyRow } from '../../services/recovery/inventory/store-contents.ts';

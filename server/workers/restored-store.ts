@@ -16,7 +16,7 @@ import { spawnThread } from '../threads/spawn.ts';
 import { startStore } from '../threads/start-store.ts';
 import type { StoreCalls } from '../threads/store-host.ts';
 import { MIB } from '../../core/units.ts';
-import { STORE } from '../../services/recovery/backup/data-files.ts';
+import { STORE } from '../../services/recovery/backup/create/data-files.ts';
 
 /** Keep the cache small, because the data is only read once and the memory is better left to the running server. */
 const CACHE_BYTES: number = 8 * MIB;

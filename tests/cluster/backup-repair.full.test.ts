@@ -5,9 +5,9 @@ import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
-import { BackupStore, getPartPath } from '../../services/recovery/backup/backup-store.ts';
+import { DirectoryStorage } from '../../services/recovery/backup/store/directory-storage.ts';
+import { BackupKey } from '../../services/recovery/backup/store/backup-key.ts';
+import { BackupStore, getPartPath } from '../../services/recovery/backup/store/backup-store.ts';
 import { BackedUpCluster, WAIT } from './backed-up-cluster.ts';
 
 const [GATEWAY, BROKER] = [1, 2];

@@ -1,4 +1,4 @@
-// @covers services/recovery/backup/log- services/recovery/backup/reachable services/recovery/backup/dry-run cli/restore-ranges
+// @covers services/recovery/backup/create/log- services/recovery/backup/restore/log- services/recovery/backup/restore/reachable services/recovery/backup/restore/dry-run cli/restore-ranges
 // @no-rerun
 /** Checks the ranges in `parley backup list` with dry runs beside a cluster that gained a node. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers platform/database/migrate services/accounts/identity/users/accounts-dump services/recovery/backup/restore-database-checks services/recovery/migration/database-move
+// @covers platform/database/migrate services/accounts/identity/users/accounts-dump services/recovery/backup/restore/restore-database-checks services/recovery/migration/database-move
 /** Tests backups, restores and migrations under the restrictions of a database that someone else administers. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

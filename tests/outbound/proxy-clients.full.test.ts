@@ -25,7 +25,7 @@ import { ServiceChecks } from '../../admin/service-checks.ts';
 import { loadConfig } from '../../platform/config/config.ts';
 import { applyProxySettings } from '../../platform/config/proxy-settings.ts';
 import { startTelemetry } from '../../server/monitoring/telemetry.ts';
-import { S3Storage } from '../../services/recovery/backup/adapters/s3-storage.ts';
+import { S3Storage } from '../../services/recovery/backup/store/s3-storage.ts';
 import { outboundFetch } from '../../platform/outbound/outbound-fetch.ts';
 import { openTunnel, setOutboundProxy } from '../../platform/outbound/proxy.ts';
 import { parseProxyUrl, type ProxySettings } from '../../platform/outbound/proxy-settings.ts';

@@ -1,5 +1,5 @@
 // @requires minio
-// @covers services/recovery/backup/stored- services/recovery/backup/restore-files
+// @covers services/recovery/backup/create/stored- services/recovery/backup/restore/restore-files
 // @no-rerun
 /** Tests that uploaded files move between a bucket and a directory through a backup. */
 import assert from 'node:assert/strict';

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
-import { testBackupStorage } from '../../services/recovery/backup/adapters/backup-storage-contract.ts';
+import { testBackupStorage } from '../../services/recovery/backup/store/backup-storage-contract.ts';
 // The AWS library sets a global when it is first loaded.
-import '../../services/recovery/backup/adapters/s3-storage.ts';
-import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
+import '../../services/recovery/backup/store/s3-storage.ts';
+import { parseBackupLocation } from '../../services/recovery/backup/store/backup-location.ts';
 import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

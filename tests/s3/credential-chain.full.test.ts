@@ -1,5 +1,5 @@
 // @requires minio curl
-// @covers platform/outbound/s3- services/media/adapters/s3-store.ts services/media/bucket-check.ts services/media/process-runner.ts services/recovery/backup/backup-location.ts
+// @covers platform/outbound/s3- services/media/adapters/s3-store.ts services/media/bucket-check.ts services/media/process-runner.ts services/recovery/backup/store/backup-location.ts
 /** A mock of STS exchanges a service account's token for temporary credentials that MinIO issued. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

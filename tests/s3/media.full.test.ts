@@ -16,7 +16,7 @@ import sharp from 'sharp';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { ISO_POSITION, mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { checkBucket } from '../../services/media/bucket-check.ts';
-import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
+import { parseBackupLocation } from '../../services/recovery/backup/store/backup-location.ts';
 import { S3Store } from '../../services/media/adapters/s3-store.ts';
 import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
 import { BackupRunner } from '../system/backup/backup-runner.ts';

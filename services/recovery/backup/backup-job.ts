@@ -1,7 +1,7 @@
 /** The input and output of the process that creates and tests backups. */
-import type { BackupPlan } from './backup-plan.ts';
+import type { BackupPlan } from './create/backup-plan.ts';
 import type { Backup, BackupTest } from './contract.ts';
-import type { StoredShare } from './store-share.ts';
+import type { StoredShare } from './create/store-share.ts';
 
 export interface ClusterJob {
   readonly plan: BackupPlan;

@@ -7,7 +7,7 @@ import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import type { FileStore } from '../../media/ports.ts';
 import type { SegmentTable } from '../../../storage-engine/contract.ts';
-import type { OpenedStubs } from './archive-pages.ts';
+import type { OpenedStubs } from './store/archive-pages.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 
 /** The server settings that backups use. */

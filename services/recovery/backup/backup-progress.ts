@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
-import { BACKUP_FOLDER } from './open-backups.ts';
+import { BACKUP_FOLDER } from './store/open-backups.ts';
 
 export interface BackupProgress {
   readonly doneBytes: number;

@@ -6,12 +6,12 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
-import type { BackupPeers } from './backup-coordinator.ts';
+import type { BackupPeers } from './create/backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { BackupQueue } from './backup-queue.ts';
 import type { BackupRequest } from './backup-runner.ts';
 import { type BackupAct, BackupSchedule } from './backup-schedule.ts';
-import type { BackupStore } from './backup-store.ts';
+import type { BackupStore } from './store/backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 
 const PERIOD_MS = 60 * MINUTE;

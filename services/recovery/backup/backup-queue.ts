@@ -11,11 +11,11 @@ import {
   isCheckRound,
   type BackupPeers,
   type NodeStatus,
-} from './backup-coordinator.ts';
+} from './create/backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import type { BackupRequest, BackupRunner } from './backup-runner.ts';
 import type { BackupAct, BackupSchedule } from './backup-schedule.ts';
-import { createStepCaller } from './backup-steps.ts';
+import { createStepCaller } from './create/backup-steps.ts';
 
 interface QueueDependencies {
   readonly node: number;

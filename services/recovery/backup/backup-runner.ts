@@ -8,8 +8,8 @@ import { runProgram } from '../../../platform/system/launcher-client.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { DAY } from '../../../core/units.ts';
 import type { BackupJob, BackupOutcome } from './backup-job.ts';
-import { removeLeftovers } from './open-backups.ts';
-import { startBusySignal } from './busy-signal.ts';
+import { removeLeftovers } from './store/open-backups.ts';
+import { startBusySignal } from './create/busy-signal.ts';
 import { readProgress } from './backup-progress.ts';
 import { getPoolSizes } from '../../../platform/system/pool-sizes.ts';
 

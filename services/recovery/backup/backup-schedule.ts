@@ -11,7 +11,7 @@ import { computeBackoffMs } from '../../../core/concurrency/backoff.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';
 import { withoutLists, type BackupOutcome } from './backup-job.ts';
 import type { BackupSettings } from './backup-node.ts';
-import type { BackupStore } from './backup-store.ts';
+import type { BackupStore } from './store/backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 
 export type BackupAct = 'make' | 'test';

@@ -16,7 +16,7 @@ import {
 } from '../../../platform/config/backup-destination.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { Job } from '../../../platform/jobs/job.ts';
-import { BackupCoordinator, fetchStatuses, type BackupPeers } from './backup-coordinator.ts';
+import { BackupCoordinator, fetchStatuses, type BackupPeers } from './create/backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { readProgress } from './backup-progress.ts';
 import { BackupQueue } from './backup-queue.ts';
@@ -28,12 +28,16 @@ import {
   type NodeSteps,
   type StepCaller,
   type StepHandlers,
-} from './backup-steps.ts';
-import { listIdsAfter, assertBatchSize, computeChecksums } from './conversation-checksums.ts';
-import { holdData, type HoldOptions } from './hold-data.ts';
-import { describeBackups } from './list-backups.ts';
-import { removeLeftovers, openBackups, openDestination } from './open-backups.ts';
-import { getPinnedFolder } from './pinned-data.ts';
+} from './create/backup-steps.ts';
+import {
+  listIdsAfter,
+  assertBatchSize,
+  computeChecksums,
+} from './create/conversation-checksums.ts';
+import { holdData, type HoldOptions } from './create/hold-data.ts';
+import { describeBackups } from './store/list-backups.ts';
+import { removeLeftovers, openBackups, openDestination } from './store/open-backups.ts';
+import { getPinnedFolder } from './create/pinned-data.ts';
 import { BACKUP_JOB } from './contract.ts';
 
 export type BackupHandlers = Pick<

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getErrorCode, ParleyError, toErrorMessage, wrapError } from '../../../core/errors.ts';
-import { parseBackupLocation } from '../backup/backup-location.ts';
+import { parseBackupLocation } from '../backup/store/backup-location.ts';
 import { SNAPSHOT_FOLDER, type BackupStorage } from '../backup/contract.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readFileStoreOwner, writeFileStoreOwner } from '../inventory/ownership.ts';

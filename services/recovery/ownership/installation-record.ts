@@ -15,7 +15,7 @@ import { isUnused } from '../../../platform/data-directory/data-directory.ts';
 import { REAL_RANDOM } from '../../../platform/system/real-time.ts';
 import { createExclusive } from '../../../storage-engine/exclusive-file.ts';
 import { computeFingerprint, openKeyFile } from '../../../storage-engine/key-file.ts';
-import { parseBackupLocation } from '../backup/backup-location.ts';
+import { parseBackupLocation } from '../backup/store/backup-location.ts';
 import { OWNER_FILE } from '../backup/contract.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -6,7 +6,7 @@ import {
   type SnapshotOptions,
 } from '../../../broker/runtime/snapshots/contract.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { parseBackupLocation } from '../backup/backup-location.ts';
+import { parseBackupLocation } from '../backup/store/backup-location.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { StoredCluster } from './stored-cluster.ts';

@@ -1,8 +1,8 @@
 /** The links that admit new and imported users. */
 import assert from 'node:assert/strict';
 import { runTransaction } from '../../../platform/database/migrate.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore-database-rules.ts';
-import { CREATE_NOTICES } from '../../../services/recovery/backup/restore-report.ts';
+import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
+import { CREATE_NOTICES } from '../../../services/recovery/backup/restore/restore-report.ts';
 import { ZOE, type InvitingServer } from '../inviting-server.ts';
 import type { Effect } from '../table.ts';
 import type { Walker } from '../walker.ts';

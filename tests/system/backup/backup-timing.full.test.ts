@@ -1,4 +1,4 @@
-// @covers services/recovery/backup/backup- services/recovery/backup/store-share platform/database/backup-signal services/team/scheduling
+// @covers services/recovery/backup/backup- services/recovery/backup/create/backup- services/recovery/backup/store/backup- services/recovery/backup/create/store-share platform/database/backup-signal services/team/scheduling
 // @no-rerun
 /** Tests what happens during a backup, and what causes one. */
 import assert from 'node:assert/strict';
@@ -9,9 +9,9 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { loadConfig } from '../../../platform/config/config.ts';
 import { createBackupNode } from '../../../server/workers/backup-node.ts';
 import type { BackupNode } from '../../../services/recovery/backup/backup-node.ts';
-import { createBackup } from '../../../services/recovery/backup/create-backup.ts';
-import { openDestination } from '../../../services/recovery/backup/open-backups.ts';
-import { withDatabase } from '../../../services/recovery/backup/stored-accounts.ts';
+import { createBackup } from '../../../services/recovery/backup/create/create-backup.ts';
+import { openDestination } from '../../../services/recovery/backup/store/open-backups.ts';
+import { withDatabase } from '../../../services/recovery/backup/create/stored-accounts.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { ScheduleUser } from '../../harness/users/schedule-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';

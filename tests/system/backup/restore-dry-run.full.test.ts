@@ -1,4 +1,4 @@
-// @covers services/recovery/backup/dry-run services/recovery/backup/restore cli/restore- cli/confirm
+// @covers services/recovery/backup/restore/dry-run services/recovery/backup/restore cli/restore- cli/confirm
 // @requires python
 // @no-rerun
 /** Compares dry runs beside a running server with real restores, and restores without the saved settings. */

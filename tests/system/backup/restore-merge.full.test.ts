@@ -14,26 +14,26 @@ import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { defaultConfig } from '../../../server/testing/default-config.ts';
 import { createBackupNode } from '../../../server/workers/backup-node.ts';
-import { DirectoryStorage } from '../../../services/recovery/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../../services/recovery/backup/backup-key.ts';
+import { DirectoryStorage } from '../../../services/recovery/backup/store/directory-storage.ts';
+import { BackupKey } from '../../../services/recovery/backup/store/backup-key.ts';
 import type { BackupNode } from '../../../services/recovery/backup/backup-node.ts';
-import { BackupStore, getPartPath } from '../../../services/recovery/backup/backup-store.ts';
+import { BackupStore, getPartPath } from '../../../services/recovery/backup/store/backup-store.ts';
 import type { Backup } from '../../../services/recovery/backup/contract.ts';
-import { FileIndex } from '../../../services/recovery/backup/file-index.ts';
-import { LineChunker } from '../../../services/recovery/backup/line-chunker.ts';
+import { FileIndex } from '../../../services/recovery/backup/store/file-index.ts';
+import { LineChunker } from '../../../services/recovery/backup/store/line-chunker.ts';
 import {
   type RestoreAccountsOptions,
   restoreAccountsAndFiles,
-} from '../../../services/recovery/backup/restore-database.ts';
-import { resetAfterRecovery } from '../../../services/recovery/backup/restore-database-positions.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore-database-rules.ts';
-import type { RestoreReport } from '../../../services/recovery/backup/restore-report.ts';
+} from '../../../services/recovery/backup/restore/restore-database.ts';
+import { resetAfterRecovery } from '../../../services/recovery/backup/restore/restore-database-positions.ts';
+import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
+import type { RestoreReport } from '../../../services/recovery/backup/restore/restore-report.ts';
 import {
   createDurableTables,
   storeAccountsAndFiles,
   verifyAccountsAndFiles,
   withDatabase,
-} from '../../../services/recovery/backup/stored-accounts.ts';
+} from '../../../services/recovery/backup/create/stored-accounts.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { migrate } from '../../../platform/database/migrate.ts';
 import { readId, toUuid } from '../../../platform/database/rows.ts';

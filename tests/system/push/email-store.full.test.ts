@@ -6,7 +6,7 @@ import type { UserId } from '../../../core/ids.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { DueEmail } from '../../../services/push/email/contract.ts';
 import { PgEmailStore } from '../../../services/push/email/pg-email-store.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore-database-rules.ts';
+import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
 
 describe('missed messages in PostgreSQL', () => {

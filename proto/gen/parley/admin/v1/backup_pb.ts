@@ -324,7 +324,7 @@ export const BackupStatusSchema: GenMessage<BackupStatus> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_backup, 4);
 
 /**
- * An internal call between the nodes that work on one backup (services/recovery/backup/backup-steps.ts).
+ * An internal call between the nodes that work on one backup (services/recovery/backup/create/backup-steps.ts).
  *
  * @generated from message parley.admin.v1.StepBackupRequest
  */

@@ -1,0 +1,127 @@
+/** Writes the files that the restored database records, and that the file store lacks, from the backups. */
+import { ParleyError, toErrorMessage, wrapError } from '../../../../core/errors.ts';
+import type { DatabaseSession } from '../../../../platform/database/database.ts';
+import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
+import { toUuid } from '../../../../platform/database/rows.ts';
+import { listRecordedFiles, type RecordedFile } from '../../inventory/recorded-files.ts';
+import { decodePart } from '../../../media/adapters/part-file.ts';
+import { toStorageKey } from '../../../media/file-names.ts';
+import { decodeFileName } from '../../../media/name-encryption.ts';
+import { writeWholeFile } from '../../../media/write-file.ts';
+import type { OpenedFiles } from '../backup-node.ts';
+import { type BackupStore, ignoreDamage } from '../store/backup-store.ts';
+import type { Backup, BackupFile } from '../contract.ts';
+import { FileIndex } from '../store/file-index.ts';
+import { buildNotice, IDS_MAX, type RestoreReport } from './restore-report.ts';
+import { findStoredFile, mapFiles, toDeletedPath } from '../create/stored-files.ts';
+
+interface RestoreFilesOptions {
+  readonly backups: BackupStore;
+  /** The backups to search, in order of preference. The first is the one that is being restored. */
+  readonly sources: readonly Backup[];
+  readonly files: OpenedFiles;
+  readonly cipher: FieldCipher;
+  /** The restored logs cannot reference a file that was created after this time. */
+  readonly endMs: number;
+  readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+type Outcome = 'present' | 'written' | 'deleted' | 'missing';
+
+/** Never replaces or removes a complete file. */
+export async function restoreFiles(
+  session: DatabaseSession,
+  options: RestoreFilesOptions,
+): Promise<Pick<RestoreReport, 'restoredFiles' | 'lostFileNames'>> {
+  const { backups, sources, onProgress } = options;
+  const indexes: FileIndex[] = [];
+  for (const backup of sources) indexes.push(await FileIndex.open(backups, backup));
+  const allBytes = Math.max(...sources.map(({ mediaBytes }) => mediaBytes));
+  const recorded = listRecordedFiles({
+    query: (statement, values) => session.run(statement, values),
+  });
+  const lostFileNames: { mediaId: string; name: string }[] = [];
+  let [written, doneBytes, lastLost] = [0, 0, ''];
+  for await (const [{ mediaId, file }, outcome] of mapFiles(recorded, (one) =>
+    restoreFile(options, indexes, one).catch(throwStoreError),
+  )) {
+    doneBytes += file.sizeBytes;
+    onProgress?.(doneBytes, Math.max(doneBytes, allBytes));
+    if (outcome === 'written') written++;
+    if (outcome === 'written' || outcome === 'present' || mediaId === lastLost) continue;
+    lastLost = mediaId;
+    const id = toUuid('med', mediaId);
+    // The original is listed first. If only a rendition is missing, the server creates it again.
+    if (file.key !== toStorageKey(mediaId) && (await session.run(PROCESS_AGAIN, [id])).length > 0)
+      continue;
+    // A file in the restored backup counts as lost even if a wrong clock dated it later.
+    const isListed = indexes[0] && (await findStoredFile(indexes[0], file));
+    const end = isListed ? 'infinity' : new Date(options.endMs);
+    await session.run(REPORT_LOST, [id, end]);
+    await session.run(DISCARD, [id, outcome === 'deleted' ? new Date(0) : end]);
+    const [kept] = await session.run(FIND_UNACCEPTED, [id]);
+    if (kept !== undefined && lostFileNames.length < IDS_MAX)
+      lostFileNames.push({ mediaId, name: decodeFileName(options.cipher, kept) });
+  }
+  return { restoredFiles: written, lostFileNames };
+}
+
+const PROCESS_AGAIN = `update media set state = 'processing', renditions = '[]', worked_at = null, claimed_at = null
+  where media_id = $1 and state in ('ready', 'processing') returning 1`;
+const FIND_UNACCEPTED = `select media_id, name, encrypted_name from media
+  where media_id = $1 and not exists (select from lost_files where media_id = $1)`;
+const REPORT_LOST = buildNotice(
+  'lostFiles',
+  'med',
+  'select media_id from media where media_id = $1 and created_at <= $2',
+);
+/**
+ * An older file keeps its row, because the operator may still recover the contents, for example from a bucket's versions.
+ * So does a file whose loss was accepted, although backups list it as deleted.
+ */
+const DISCARD = `with gone as (delete from media where media_id = $1 and created_at > $2
+    and not exists (select from lost_files where media_id = $1) returning uploader_id)
+  update users set picture_media_id = null, version = version + 1, updated_at = now()
+  where user_id in (table gone) and picture_media_id = $1`;
+
+async function restoreFile(
+  options: RestoreFilesOptions,
+  indexes: readonly FileIndex[],
+  { file }: RecordedFile,
+): Promise<Outcome> {
+  const { store } = options.files;
+  if ((await store?.has(file)) === true) return 'present';
+  for (const index of indexes) {
+    const entries = await findStoredFile(index, file);
+    if (entries === undefined) continue;
+    if (store === undefined)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'the backup contains uploaded files, but this node has no file store: set PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL as on the gateways',
+      );
+    const content = readContent(options, entries);
+    if ((await writeWholeFile(store, file.key, content).catch(ignoreDamage)) !== undefined)
+      return 'written';
+  }
+  return indexes.some((index) => index.has(toDeletedPath(file))) ? 'deleted' : 'missing';
+}
+
+async function* readContent(
+  { backups, files }: RestoreFilesOptions,
+  entries: readonly BackupFile[],
+): AsyncGenerator<Uint8Array> {
+  for (const { path, parts } of entries) {
+    const pieces = await Promise.all(parts.map((part) => backups.read(part, path)));
+    yield* decodePart(files.secret, Buffer.concat(pieces));
+  }
+}
+
+/** The enclosing transaction would report any other error as a database error. */
+export function throwStoreError(cause: unknown): never {
+  if (cause instanceof ParleyError) throw cause;
+  throw wrapError(
+    'BACKEND_UNAVAILABLE',
+    `the uploaded files could not be restored (${toErrorMessage(cause)}): check the file store, and repeat the command`,
+    cause,
+  );
+}

@@ -1,0 +1,116 @@
+/** Describes what a restore did to accounts and files. `parley restore --json` prints these fields. */
+import type { IdPrefix } from '../../../../core/ids.ts';
+import type { DatabaseSession } from '../../../../platform/database/database.ts';
+import { readId, readNumber, readText } from '../../../../platform/database/rows.ts';
+import type { BackupStore } from '../store/backup-store.ts';
+
+export type NoticeKind =
+  | 'returnedAccounts'
+  | 'returnedApplications'
+  | 'erasedAgain'
+  | 'damagedBackups'
+  | 'renamedAccounts'
+  | 'lockedAccounts'
+  | 'detachedAccounts'
+  | 'disabledAccounts'
+  | 'laterAccounts'
+  | 'laterAdmins'
+  | 'laterTokens'
+  | 'laterWebhooks'
+  | 'revokedTokens'
+  | 'pausedWebhooks'
+  | 'returnedUserHolds'
+  | 'returnedConversationHolds'
+  | 'rewoundSettings'
+  | 'unsentScheduled'
+  | 'unsentInvites'
+  | 'unsentClaims'
+  | 'lostAccounts'
+  | 'lostFiles'
+  | 'lostScheduled';
+
+interface Notice {
+  readonly count: number;
+  /** At most IDS_MAX. */
+  readonly ids: readonly string[];
+}
+
+interface AccountCounts {
+  /** The accounts that have a restored session which was neither revoked nor expired at the time of the backup. */
+  readonly signedIn: number;
+  /** The signed-in accounts whose latest refresh was less than a day before the backup, or later. */
+  readonly active: number;
+}
+
+export interface SessionReport {
+  /** Sessions from a backup lack the later sign-ins, refreshes and revocations. */
+  readonly source: 'backup' | 'database';
+  /** The time of the newest backup that supplied accounts. */
+  readonly backupTimeMs: number;
+  /** True if a device stays signed in although the restored session lacks its refreshes. */
+  readonly areKept: boolean;
+  readonly users: AccountCounts;
+  readonly guests: AccountCounts;
+  readonly applicationUsers: AccountCounts;
+}
+
+export interface RestoreReport {
+  /** True if the database already had accounts. */
+  readonly hadAccounts: boolean;
+  /** The number of originals and renditions that were written to the file store. */
+  readonly restoredFiles: number;
+  /** The files in `notices.lostFiles` that were neither deleted nor accepted as lost. At most IDS_MAX. */
+  readonly lostFileNames: readonly { readonly mediaId: string; readonly name: string }[];
+  /** Absent if no accounts were restored. */
+  readonly sessions?: SessionReport;
+  /** Omits the kinds that did not occur. */
+  readonly notices: Partial<Record<NoticeKind, Notice>>;
+}
+
+export const IDS_MAX = 100_000;
+
+export const EMPTY_REPORT: RestoreReport = {
+  hadAccounts: false,
+  restoredFiles: 0,
+  lostFileNames: [],
+  notices: {},
+};
+
+export const CREATE_NOTICES =
+  'create temp table notices (kind text, prefix text, id text) on commit drop';
+
+/** Returns a statement that adds the result of `query` to the report. With a prefix, its column is a UUID. */
+export function buildNotice(kind: NoticeKind, prefix: IdPrefix | '', query: string): string {
+  return `with found (id) as (${query}) insert into notices select '${kind}', '${prefix}', id::text from found`;
+}
+
+/** The notice names each backup by the path of its manifest. */
+export async function addDamagedBackups(
+  backups: BackupStore,
+  notices: RestoreReport['notices'],
+  backupIds: readonly string[],
+): Promise<RestoreReport['notices']> {
+  if (backupIds.length === 0) return notices;
+  const damaged = await backups.listLostManifests();
+  const paths = backupIds.map(
+    (id) => damaged.find((path) => path.includes(id)) ?? `backups/${id}.json`,
+  );
+  const ids = [...new Set([...(notices.damagedBackups?.ids ?? []), ...paths])].sort();
+  return { ...notices, damagedBackups: { count: ids.length, ids } };
+}
+
+export async function readNotices(session: DatabaseSession): Promise<RestoreReport['notices']> {
+  const rows = await session.run(
+    `select kind, prefix, count(distinct id) as count, (array_agg(distinct id))[:${IDS_MAX}] as ids
+     from notices group by kind, prefix order by kind`,
+  );
+  return Object.fromEntries(
+    rows.map((row) => {
+      const prefix = row['prefix'] as IdPrefix | '';
+      const ids = (row['ids'] as string[]).map((id) =>
+        prefix === '' ? id : readId(prefix, { id }, 'id'),
+      );
+      return [readText(row, 'kind'), { count: readNumber(row, 'count'), ids }];
+    }),
+  );
+}
