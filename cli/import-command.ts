@@ -4,21 +4,27 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
-import type { ImportLimits } from '../services/import-export/dry-run-port.ts';
-import { UNCLEAR_CHOICES, type AccessOptions } from '../services/import-export/access/contract.ts';
-import { createNameCheck } from '../services/import-export/access/details-plan.ts';
-import { narrowAccess, previewAccess } from '../services/import-export/access/narrow-access.ts';
-import { openArchive } from '../services/import-export/archive.ts';
+import type { ImportLimits } from '../services/import-export/import/dry-run-port.ts';
+import {
+  UNCLEAR_CHOICES,
+  type AccessOptions,
+} from '../services/import-export/import/access/contract.ts';
+import { createNameCheck } from '../services/import-export/import/access/details-plan.ts';
+import {
+  narrowAccess,
+  previewAccess,
+} from '../services/import-export/import/access/narrow-access.ts';
+import { openArchive } from '../services/import-export/formats/archive.ts';
 import { MISSING_MESSAGE_CHOICES } from '../services/import-export/contract.ts';
-import { fetchLimits, rejectOwnExport } from '../services/import-export/import-checks.ts';
-import type { ImportPort } from '../services/import-export/import-port.ts';
-import { ImportReport } from '../services/import-export/import-report.ts';
+import { fetchLimits, rejectOwnExport } from '../services/import-export/import/import-checks.ts';
+import type { ImportPort } from '../services/import-export/import/import-port.ts';
+import { ImportReport } from '../services/import-export/import/import-report.ts';
 import {
   Importer,
   type ImportedUser,
   type ImporterOptions,
-} from '../services/import-export/importer.ts';
-import { LinkFetcher } from '../services/import-export/link-fetcher.ts';
+} from '../services/import-export/import/importer.ts';
+import { LinkFetcher } from '../services/import-export/import/link-fetcher.ts';
 import {
   HISTORY_KINDS,
   OLDER_EXPORT_CHOICES,
@@ -26,7 +32,7 @@ import {
   readHistory,
   type HistoryKind,
   type ParsedHistory,
-} from '../services/import-export/read-history.ts';
+} from '../services/import-export/import/read-history.ts';
 import {
   callServer,
   loadSettings,
@@ -177,7 +183,7 @@ async function dryRun(
   options: ImportOptions & { readonly configured: ImportLimits },
 ): Promise<readonly ImportedUser[]> {
   const { existing, configured } = options;
-  const { DryRunPort } = await import('../services/import-export/dry-run-port.ts');
+  const { DryRunPort } = await import('../services/import-export/import/dry-run-port.ts');
   const { running } = await admin.getStatus({});
   const limits = running ? await fetchLimits(admin) : configured;
   input.history.historyMs = limits.historyMs;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { SkipInfo } from '../services/import-export/contract.ts';
-import { ImportReport } from '../services/import-export/import-report.ts';
+import { ImportReport } from '../services/import-export/import/import-report.ts';
 import { buildSummary, printSummary } from './import-summary.ts';
 
 function printDryRun(info: SkipInfo): string {

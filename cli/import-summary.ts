@@ -1,7 +1,7 @@
 /** The result of `parley import`, in machine-readable and human-readable form. */
 import { ITEM_KINDS } from '../services/import-export/contract.ts';
-import type { ImportReport, ReportEntry } from '../services/import-export/import-report.ts';
-import type { HistoryKind } from '../services/import-export/read-history.ts';
+import type { ImportReport, ReportEntry } from '../services/import-export/import/import-report.ts';
+import type { HistoryKind } from '../services/import-export/import/read-history.ts';
 import { pluralize, printOutput, printMessage, formatTable } from './output.ts';
 
 interface ImportSummary {

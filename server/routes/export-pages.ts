@@ -5,7 +5,7 @@
 import type { Admission } from '../../api/admission/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { authorizeRead } from '../../api/roles/bots.ts';
-import { EXPORT_PATH, type ExportCalls } from '../../services/import-export/export-calls.ts';
+import { EXPORT_PATH, type ExportCalls } from '../../services/import-export/export/export-calls.ts';
 import { toPeer } from '../../gateways/http/peer.ts';
 
 const ZIP_HEADERS = {

@@ -7,7 +7,7 @@ import type { HttpExchange, HttpService } from '../../gateways/http/exchange.ts'
 import { errorResponse } from '../../gateways/http/http-error.ts';
 import { DirectoryStore, FILES_PATH } from '../../services/media/adapters/directory-store.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
-import { EXPORT_PATH } from '../../services/import-export/export-calls.ts';
+import { EXPORT_PATH } from '../../services/import-export/export/export-calls.ts';
 import { createBackendAdmission } from '../../gateways/testing/test-admission.ts';
 import { ExportPages } from './export-pages.ts';
 import { FilePages } from './file-pages.ts';

@@ -35,7 +35,7 @@ import type {
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import type { SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import type { UnsubscribeCalls } from '../../services/push/email/contract.ts';
-import type { ExportCalls } from '../../services/import-export/export-calls.ts';
+import type { ExportCalls } from '../../services/import-export/export/export-calls.ts';
 import type { PolicyChanges } from '../../services/accounts/access/policies.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
 import type { MediaService } from '../../services/media/media.ts';

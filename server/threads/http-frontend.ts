@@ -47,7 +47,7 @@ import { loadUws } from '../../gateways/websocket/uws-library.ts';
 import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 import { AssistantRoutes } from '../routes/assistant-routes.ts';
 import type { AssistantSettings } from '../../services/team/assistant/contract.ts';
-import type { ExportCalls } from '../../services/import-export/export-calls.ts';
+import type { ExportCalls } from '../../services/import-export/export/export-calls.ts';
 import { withAppSignIn } from '../routes/app-sign-in-page.ts';
 import { ExportPages } from '../routes/export-pages.ts';
 import { PieceUploads } from '../routes/piece-uploads.ts';

@@ -12,28 +12,32 @@ import { parseUserId } from '../accounts/identity/new-ids.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import type { MediaService, MediaReader } from '../media/media.ts';
-import type { ExportCalls, ExportOwner } from './export-calls.ts';
-import { ExportLinks } from './export-links.ts';
-import { findConversationOwner, findUserOwners, type OwnerSources } from './export-owners.ts';
-import { Exports, type ExportSelection } from './exports.ts';
-import { withHeldNames, type HeldNames } from './held-names.ts';
-import { Imports, type ImportHandlers } from './imports.ts';
-import { storeItems } from './imported-items.ts';
-import { ItemRecords } from './item-records.ts';
-import { exportItems } from './item-lines.ts';
+import type { ExportCalls, ExportOwner } from './export/export-calls.ts';
+import { ExportLinks } from './export/export-links.ts';
+import {
+  findConversationOwner,
+  findUserOwners,
+  type OwnerSources,
+} from './export/export-owners.ts';
+import { Exports, type ExportSelection } from './export/exports.ts';
+import { withHeldNames, type HeldNames } from './export/held-names.ts';
+import { Imports, type ImportHandlers } from './import/store/imports.ts';
+import { storeItems } from './import/store/imported-items.ts';
+import { ItemRecords } from './import/store/item-records.ts';
+import { exportItems } from './export/item-lines.ts';
 import type { WorkspacePort } from './workspace-port.ts';
-import { exportAccount } from './account-export.ts';
+import { exportAccount } from './export/account-export.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
-import type { SlotOwner } from './export-slots.ts';
+import type { SlotOwner } from './export/export-slots.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import {
   narrowImportedGroup,
   readImportedGroup,
   updateImportedGroup,
-} from './access/group-access.ts';
-import { GroupDmBackfill } from './group-dm-backfill.ts';
+} from './import/access/group-access.ts';
+import { GroupDmBackfill } from './import/store/group-dm-backfill.ts';
 
 interface HistoryHandlers
   extends ImportHandlers,

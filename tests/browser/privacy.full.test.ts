@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { openArchive } from '../../services/import-export/archive.ts';
+import { openArchive } from '../../services/import-export/formats/archive.ts';
 import { readText } from '../../platform/system/file-text.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers api/conversations services/team/channels core/rules/channel-rules broker/conversation/channel-rules services/import-export/imported- api/roles
+// @covers api/conversations services/team/channels core/rules/channel-rules broker/conversation/channel-rules services/import-export/import/store/imported- services/import-export/imported- api/roles
 /** Tests unique names, server admins, imported channels and full default channels on three real nodes. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -9,7 +9,7 @@ import { call } from '../harness/users/accounts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { readText } from '../../platform/system/file-text.ts';
-import { openArchive } from '../../services/import-export/archive.ts';
+import { openArchive } from '../../services/import-export/formats/archive.ts';
 import { TOTAL_WRITES } from '../../services/recovery/inventory/write-counters.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { query } from '../migration/external-postgres.ts';

@@ -1,5 +1,5 @@
 // @requires dpkg
-// @covers services/media services/import-export/export-files.ts docs/operate/virus-scanning.md
+// @covers services/media services/import-export/export/export-files.ts docs/operate/virus-scanning.md
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openArchive } from '../../services/import-export/archive.ts';
+import { openArchive } from '../../services/import-export/formats/archive.ts';
 import { encryptFile } from '../harness/users/encrypted-file.ts';
 import { MediaClient, type Json } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';

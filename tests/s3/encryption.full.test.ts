@@ -1,5 +1,5 @@
 // @requires git-history minio seaweedfs
-// @covers services/media/encrypted-uploads services/media/bucket- services/import-export/jobs services/import-export/held-
+// @covers services/media/encrypted-uploads services/media/bucket- services/import-export/jobs services/import-export/export/held-
 /** Tests an import's upload, held exports and the encryption check in a real bucket. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';

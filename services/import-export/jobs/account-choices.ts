@@ -1,9 +1,9 @@
 /** Applies the admin's decisions about which people in an export already have accounts. */
 import type { Plain } from '../../../proto/codec.ts';
 import type * as admin from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { AccessOptions } from '../access/contract.ts';
-import type { ImportPort } from '../import-port.ts';
-import type { ParsedHistory } from '../read-history.ts';
+import type { AccessOptions } from '../import/access/contract.ts';
+import type { ImportPort } from '../import/import-port.ts';
+import type { ParsedHistory } from '../import/read-history.ts';
 import type { JobChoices } from './contract.ts';
 
 const OWN_KEY_IGNORED =

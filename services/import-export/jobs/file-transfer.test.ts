@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { describe, it } from 'mocha';
-import type { ImportPort } from '../import-port.ts';
+import type { ImportPort } from '../import/import-port.ts';
 import { sendImagesInTurn } from './file-transfer.ts';
 
 describe('the files of an import job', () => {

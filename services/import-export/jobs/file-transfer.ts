@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { MIB } from '../../../core/units.ts';
 import { toFileRef } from '../../media/file-names.ts';
 import type { FileStore } from '../../media/ports.ts';
-import type { Archive } from '../archive.ts';
-import type { ImportPort } from '../import-port.ts';
+import type { Archive } from '../formats/archive.ts';
+import type { ImportPort } from '../import/import-port.ts';
 
 const SMALL_BYTES = MIB / 4;
 

@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for import jobs. Any node can handle any call, because the database and the file store are shared. */
 import { randomUUID } from 'node:crypto';
-import { UNCLEAR_CHOICES } from '../access/contract.ts';
+import { UNCLEAR_CHOICES } from '../import/access/contract.ts';
 import { MISSING_MESSAGE_CHOICES } from '../contract.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';

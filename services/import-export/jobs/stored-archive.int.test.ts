@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
 import { MIB } from '../../../core/units.ts';
 import type { FileStore } from '../../media/ports.ts';
-import { openArchiveSource, type Archive } from '../archive.ts';
+import { openArchiveSource, type Archive } from '../formats/archive.ts';
 import { StoredArchive } from './stored-archive.ts';
 
 function createZip(files: readonly Buffer[], compress: boolean): Promise<Buffer> {

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freeBytes } from '../../../core/bytes.ts';
 import { MIB } from '../../../core/units.ts';
 import type { ByteRange, FileRef, FileStore } from '../../media/ports.ts';
-import type { ArchiveSource } from '../archive.ts';
-import { isTemporary } from '../import-port.ts';
+import type { ArchiveSource } from '../formats/archive.ts';
+import { isTemporary } from '../import/import-port.ts';
 
 /** A zip is read in many small pieces, and each read from a bucket is a request. */
 const BLOCK_BYTES = MIB / 2;

@@ -22,20 +22,20 @@ import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { Conversation, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import { deriveImportedUserId } from '../../accounts/identity/users/imported-users.ts';
-import type { AccessOptions } from '../access/contract.ts';
+import type { AccessOptions } from '../import/access/contract.ts';
 import {
   narrowImportedGroup,
   readImportedGroup,
   updateImportedGroup,
-} from '../access/group-access.ts';
-import { createNameCheck } from '../access/details-plan.ts';
-import { narrowAccess, previewAccess } from '../access/narrow-access.ts';
-import { DryRunPort } from '../dry-run-port.ts';
-import { ImportReport } from '../import-report.ts';
-import { Importer } from '../importer.ts';
-import { Imports, type ImportsOptions } from '../imports.ts';
-import { openLog } from '../merge/stored-rows.ts';
-import { readHistory, type ContentChoices } from '../read-history.ts';
+} from '../import/access/group-access.ts';
+import { createNameCheck } from '../import/access/details-plan.ts';
+import { narrowAccess, previewAccess } from '../import/access/narrow-access.ts';
+import { DryRunPort } from '../import/dry-run-port.ts';
+import { ImportReport } from '../import/import-report.ts';
+import { Importer } from '../import/importer.ts';
+import { Imports, type ImportsOptions } from '../import/store/imports.ts';
+import { openLog } from '../import/merge/stored-rows.ts';
+import { readHistory, type ContentChoices } from '../import/read-history.ts';
 import { createMemoryArchive } from './memory-archive.ts';
 
 type Files = Parameters<typeof createMemoryArchive>[0];

@@ -1,5 +1,5 @@
 /** Test helpers: an archive built from strings, and a sink that records what it receives. */
-import type { Archive } from '../archive.ts';
+import type { Archive } from '../formats/archive.ts';
 import type {
   SourceConversation,
   SourceEmoji,

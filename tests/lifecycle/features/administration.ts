@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { PROFILE_PART } from '../../../services/accounts/identity/erasure/erasure-store.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { RestUser, type Json } from '../../harness/users/rest-user.ts';
 import { ANONYMOUS, PASSWORD, WAIT, type Caller, type Feature, type World } from '../world.ts';
 import { upload } from './files.ts';

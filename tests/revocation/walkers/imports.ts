@@ -1,5 +1,5 @@
 /** The facts that an import copies, and what a later import of each format does to them. */
-import { HISTORY_KINDS } from '../../../services/import-export/read-history.ts';
+import { HISTORY_KINDS } from '../../../services/import-export/import/read-history.ts';
 import { Migration } from '../../system/later-imports/migration.ts';
 import { addNewMessages, change } from '../../system/later-imports/workspace.ts';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';

@@ -20,7 +20,7 @@ import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 const ACCOUNT = { username: 'ana', password: 'correct horse battery' };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { type Json, RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { runParley } from '../../harness/cli.ts';

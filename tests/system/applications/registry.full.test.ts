@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { Database } from '../../../platform/database/database.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
 import { Backend } from '../server-api/backend.ts';

@@ -9,7 +9,7 @@ import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../harness/users/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { withDatabase } from '../../../services/recovery/ownership/database-guard.ts';
 import { findUndeclaredState } from '../../../services/recovery/inventory/testing/undeclared-state.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';

@@ -1,4 +1,4 @@
-// @covers services/import-export/imported-group services/import-export/importer
+// @covers services/import-export/import/store/imported-group services/import-export/imported-group services/import-export/import/importer
 /** Tests the import of a group DM whose export lists no members, as some Slack export tools write it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { readLines, readText } from '../../../platform/system/file-text.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import type { Json } from '../../harness/users/media-client.ts';

@@ -1,4 +1,4 @@
-// @covers services/import-export/imports.ts services/import-export/caught-up-members.ts
+// @covers services/import-export/import/store/imports.ts services/import-export/import/store/caught-up-members.ts
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

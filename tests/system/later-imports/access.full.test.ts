@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'mocha';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { IS_SOAK } from '../../../core/testing/soak.ts';
 import { deriveSeeds } from '../../../core/testing/test-seed.ts';
-import { HISTORY_KINDS } from '../../../services/import-export/read-history.ts';
+import { HISTORY_KINDS } from '../../../services/import-export/import/read-history.ts';
 import { describeWalkers } from '../../revocation/walker.ts';
 import { IMPORT_WALKERS } from '../../revocation/walkers/imports.ts';
 import { createZip, ImportJobClient } from '../../harness/users/import-job-client.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { runParley, type CliResult } from '../../harness/cli.ts';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';

@@ -5,11 +5,14 @@ import { loadSettingsWithFlags } from '../../../cli/command-support.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';
 import { withAdmin } from '../../../server/operator/admin-client.ts';
-import { narrowAccess } from '../../../services/import-export/access/narrow-access.ts';
-import { ImportReport } from '../../../services/import-export/import-report.ts';
-import { Importer } from '../../../services/import-export/importer.ts';
+import { narrowAccess } from '../../../services/import-export/import/access/narrow-access.ts';
+import { ImportReport } from '../../../services/import-export/import/import-report.ts';
+import { Importer } from '../../../services/import-export/import/importer.ts';
 import { applyAccountChoices } from '../../../services/import-export/jobs/account-choices.ts';
-import { readHistory, type HistoryKind } from '../../../services/import-export/read-history.ts';
+import {
+  readHistory,
+  type HistoryKind,
+} from '../../../services/import-export/import/read-history.ts';
 import { createMemoryArchive } from '../../../services/import-export/testing/memory-archive.ts';
 import { RestUser, type Json } from '../../harness/users/rest-user.ts';
 import type { ServerUnderTest } from '../../harness/server-under-test.ts';

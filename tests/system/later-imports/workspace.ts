@@ -1,5 +1,5 @@
 /** A model of a source system, and its export in each format. */
-import type { HistoryKind } from '../../../services/import-export/read-history.ts';
+import type { HistoryKind } from '../../../services/import-export/import/read-history.ts';
 
 export interface Person {
   /** Never changes. Only the display name carries it in a Mattermost export. */

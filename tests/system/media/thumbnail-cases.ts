@@ -8,7 +8,7 @@ import type { Attachment, Client, Conversation, MessageRow, OutgoingFile } from 
 import * as currentMedia from '@parley/sdk/media';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { getReleasedTarball, installSdk } from '../../compat/packed-sdk.ts';
 import { loadCurrentSdk, type Sdk } from '../../compat/sdk-device.ts';
 import { BackupRunner } from '../backup/backup-runner.ts';

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { readText } from '../../../platform/system/file-text.ts';
 import { type Json, RestUser } from '../../harness/users/rest-user.ts';
 import { Backend, createServiceToken } from '../server-api/backend.ts';

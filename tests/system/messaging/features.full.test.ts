@@ -17,7 +17,7 @@ import type { Report } from '../../../conformance/report.ts';
 import { createNodeCertificates } from '../../../cluster/links/node-certificates.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { runProgram } from '../../run-program.ts';
 import { createUser } from '../conformance/accounts.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers broker/conversation/group-dm api/conversations/group-dm services/import-export/imported-group core/rules/group-dm services/push/group-dm
+// @covers broker/conversation/group-dm api/conversations/group-dm services/import-export/import/store/imported-group services/import-export/imported-group core/rules/group-dm services/push/group-dm
 /** Tests group DMs against a real server: their identity, their privacy, imports, and current and released clients. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

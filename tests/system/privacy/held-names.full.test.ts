@@ -3,8 +3,8 @@
 /** Tests how the names of erased users under a legal hold appear in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ExportSelection } from '../../../services/import-export/exports.ts';
-import { withHeldNames } from '../../../services/import-export/held-names.ts';
+import type { ExportSelection } from '../../../services/import-export/export/exports.ts';
+import { withHeldNames } from '../../../services/import-export/export/held-names.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
 import { toCaller } from '../accounts/identity-fixture.ts';
 

@@ -9,7 +9,7 @@ import pg from 'pg';
 import { decodeId, encodeUuid } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { readText } from '../../../platform/system/file-text.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import type { Json } from '../../harness/users/media-client.ts';

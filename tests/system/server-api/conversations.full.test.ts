@@ -11,7 +11,7 @@ import pg from 'pg';
 import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
-import { openArchive } from '../../../services/import-export/archive.ts';
+import { openArchive } from '../../../services/import-export/formats/archive.ts';
 import { FakeWebPush } from '../../../services/push/testing/fake-web-push.ts';
 import { loadReleasedSdk, SdkDevice } from '../../compat/sdk-device.ts';
 import { RestUser } from '../../harness/users/rest-user.ts';

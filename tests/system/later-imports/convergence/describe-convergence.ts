@@ -8,7 +8,7 @@ import { waitFor } from '../../../../core/testing/wait-for.ts';
 import {
   HISTORY_KINDS,
   type HistoryKind,
-} from '../../../../services/import-export/read-history.ts';
+} from '../../../../services/import-export/import/read-history.ts';
 import type { Version } from '../../../upgrade/versions.ts';
 import type { Json } from '../../../harness/users/rest-user.ts';
 import { serveLink } from './export-files.ts';

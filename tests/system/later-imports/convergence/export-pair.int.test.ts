@@ -9,8 +9,11 @@ import type {
   SourceMessage,
   SourceUser,
 } from '../../../../services/import-export/contract.ts';
-import { ImportReport } from '../../../../services/import-export/import-report.ts';
-import { HISTORY_KINDS, readHistory } from '../../../../services/import-export/read-history.ts';
+import { ImportReport } from '../../../../services/import-export/import/import-report.ts';
+import {
+  HISTORY_KINDS,
+  readHistory,
+} from '../../../../services/import-export/import/read-history.ts';
 import { createMemoryArchive } from '../../../../services/import-export/testing/memory-archive.ts';
 import { writeExport } from './export-files.ts';
 import { createExportPair } from './export-pair.ts';
@@ -76,7 +79,7 @@ const FILES: Coverage<SourceFile> = {
   ...{ path: ALL, name: ALL, link: '(only the final import fetches links)', mimeType: 'parley' },
   ...{ width: 'parley', height: 'parley', durationMs: 'parley', preview: 'parley' },
   ...{ waveform: 'parley', thumbnail: 'parley', unavailable: 'slack' },
-  isDeleted: '(merge/missing-messages.full.test.ts deletes a file)',
+  isDeleted: '(import/merge/missing-messages.full.test.ts deletes a file)',
 };
 
 /** Returns what the format's reader understands, with a key for each item that is the same in both exports. */

@@ -1,7 +1,7 @@
 /** Generates a trial export and a final export that differ in every variation. */
 import assert from 'node:assert/strict';
 import { seededRandom } from '../../../../core/testing/seeded-random.ts';
-import type { HistoryKind } from '../../../../services/import-export/read-history.ts';
+import type { HistoryKind } from '../../../../services/import-export/import/read-history.ts';
 import { createChat, createPerson, createPost, DAY_MS, MEMBERS } from './source.ts';
 import type { Chat, Post, Source } from './source.ts';
 import {

@@ -11,7 +11,10 @@ import { findRunningPostgres } from '../../../../platform/postgres/embedded-post
 import type { AdminCalls } from '../../../../platform/service/admin-calls.ts';
 import { withAdmin } from '../../../../server/operator/admin-client.ts';
 import type { ItemKind } from '../../../../services/import-export/contract.ts';
-import type { ItemCounts, ReportEntry } from '../../../../services/import-export/import-report.ts';
+import type {
+  ItemCounts,
+  ReportEntry,
+} from '../../../../services/import-export/import/import-report.ts';
 import { CLEAN_ENV } from '../../../harness/clean-env.ts';
 import { CURRENT_VERSION, type Version } from '../../../upgrade/versions.ts';
 import { RestUser, type Json } from '../../../harness/users/rest-user.ts';

@@ -1,5 +1,5 @@
 /** The content of a source system, independent of the format of its export. */
-import type { HistoryKind } from '../../../../services/import-export/read-history.ts';
+import type { HistoryKind } from '../../../../services/import-export/import/read-history.ts';
 import type { Json } from '../../../harness/users/rest-user.ts';
 
 export const DAY_MS = 86_400_000;

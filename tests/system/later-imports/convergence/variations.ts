@@ -1,5 +1,5 @@
 /** The ways in which a final export can differ from a trial. Each variation is applied to both, and is told which it is. */
-import type { HistoryKind } from '../../../../services/import-export/read-history.ts';
+import type { HistoryKind } from '../../../../services/import-export/import/read-history.ts';
 import type { Json } from '../../../harness/users/rest-user.ts';
 import { createFile, createPost, DAY_MS, SHARED_MS } from './source.ts';
 import type { Chat, File, Person, Post } from './source.ts';
