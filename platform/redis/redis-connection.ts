@@ -155,7 +155,10 @@ function buildClient(url: URL) {
  * Returns a new object each time, because the library writes the host and port into it. The server name is set because
  * some providers route by SNI.
  */
-function buildSocketOptions({ protocol, hostname }: URL): typeof SOCKET & { servername?: string } {
+function buildSocketOptions({
+  protocol,
+  hostname,
+}: Pick<URL, 'protocol' | 'hostname'>): typeof SOCKET & { servername?: string } {
   const isName = isIP(hostname) === 0 && !hostname.startsWith('[');
   return { ...SOCKET, ...(protocol === 'rediss:' && isName && { servername: hostname }) };
 }
@@ -170,6 +173,12 @@ function buildClusterClient(url: URL) {
     // Otherwise the cluster client's default would override the options of the per-node clients.
     commandOptions: COMMON.commandOptions,
     rootNodes: [{ url: url.href, socket: buildSocketOptions(url) }],
+    // The library adds these options to a node's socket, and offers no other way to set its server name.
+    nodeAddressMap: (address) => {
+      const colon = address.lastIndexOf(':');
+      const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
+      return { host, port, ...buildSocketOptions({ protocol, hostname: host }) };
+    },
     defaults: {
       ...COMMON,
       socket,

@@ -3,14 +3,17 @@
 /** Tests common Redis setups: Sentinel, restricted users, and TLS routing by server name. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
-import { createServer } from 'node:tls';
+import { connect, type AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
+import { createServer, getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { openRedis } from '../../platform/redis/redis-connection.ts';
 import { checkRedis, RedisCounts } from '../../platform/redis/redis-counts.ts';
+import { createCertificate } from '../harness/peers/self-signed-certificate.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
 
 const AUTH = ['-a', 'secret'];
@@ -136,5 +139,32 @@ describe('Redis setups', () => {
     await once(server.listen(0, 'localhost'), 'listening');
     await check(`rediss://localhost:${(server.address() as AddressInfo).port}`);
     assert.equal(names[0], 'localhost');
+  });
+
+  it('TLS sends the name that a cluster announces for each node', async () => {
+    const pair = await createCertificate();
+    const trusted = getCACertificates();
+    setDefaultCACertificates([pair.cert]);
+    cleanups.push(() => setDefaultCACertificates(trusted));
+    const busPort = String(await findFreePort());
+    const redis = await start('--cluster-enabled', 'yes', '--cluster-port', busPort);
+    const names: unknown[] = [];
+    const proxy = createServer(pair, (socket) => {
+      names.push(socket.servername);
+      pipeline(socket, connect(redis.port, '127.0.0.1'), socket, () => undefined);
+    });
+    cleanups.push(() => proxy.close());
+    await once(proxy.listen(0, 'localhost'), 'listening');
+    const { port } = proxy.address() as AddressInfo;
+    redis.runCli('CONFIG', 'SET', 'cluster-announce-hostname', 'localhost');
+    redis.runCli('CONFIG', 'SET', 'cluster-announce-port', String(port));
+    redis.runCli('CONFIG', 'SET', 'cluster-preferred-endpoint-type', 'hostname');
+    redis.runCli('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+    await waitFor(() => redis.runCli('CLUSTER', 'INFO').includes('state:ok'));
+    const cluster = await openRedis(`rediss://localhost:${port}`, () => undefined);
+    cleanups.push(() => cluster.destroy());
+    assert.deepEqual(await cluster.hmGet('key', ['field']), [null]);
+    // The first connection detects the cluster, the second discovers its nodes, and the third goes to the node.
+    assert.deepEqual(names, ['localhost', 'localhost', 'localhost']);
   });
 });

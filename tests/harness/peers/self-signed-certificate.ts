@@ -3,7 +3,7 @@ import { webcrypto } from 'node:crypto';
 import { SubjectAlternativeNameExtension, X509CertificateGenerator } from '@peculiar/x509';
 import { exportPem } from '../../../cluster/links/node-certificates.ts';
 
-/** Creates a self-signed certificate for 127.0.0.1, used by both ends of a connection. */
+/** Creates a self-signed certificate for 127.0.0.1 and localhost, used by both ends of a connection. */
 export async function createCertificate(): Promise<{
   readonly cert: string;
   readonly key: string;
@@ -17,7 +17,12 @@ export async function createCertificate(): Promise<{
     notAfter: new Date(Date.now() + 3_600_000),
     signingAlgorithm: algorithm,
     keys,
-    extensions: [new SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
+    extensions: [
+      new SubjectAlternativeNameExtension([
+        { type: 'ip', value: '127.0.0.1' },
+        { type: 'dns', value: 'localhost' },
+      ]),
+    ],
   });
   return { cert: `${certificate.toString('pem')}\n`, key: await exportPem(keys.privateKey) };
 }
