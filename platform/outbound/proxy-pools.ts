@@ -1,33 +1,20 @@
 /** Creates undici connection pools that use the outbound proxy. Import it on demand, because undici is large. */
 import { once } from 'node:events';
-import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
-import type * as Undici from 'undici';
+import { Agent, buildConnector, EnvHttpProxyAgent, Pool, type Dispatcher } from 'undici';
 import { findProxy, getOutboundProxy, openTunnel } from './proxy.ts';
 import { openConnection, type AddressRules } from './public-address.ts';
 import { getPort, stripBrackets } from './proxy-settings.ts';
 
-type PoolOptions = Omit<Undici.Pool.Options, 'connect'> & {
-  readonly connect: Undici.buildConnector.BuildOptions;
+type PoolOptions = Omit<Pool.Options, 'connect'> & {
+  readonly connect: buildConnector.BuildOptions;
 };
 
 type GuardedPoolOptions = PoolOptions & {
   readonly connect: { readonly timeout: number; readonly keepAliveInitialDelay: number };
 };
 
-const NODE_DISPATCHER = Symbol.for('undici.globalDispatcher.1');
-const { Agent, buildConnector, Dispatcher1Wrapper, EnvHttpProxyAgent, Pool } = loadUndici();
-
-/** On Node 22, loading undici replaces the dispatcher of Node's `fetch`, which would undo NODE_USE_ENV_PROXY. */
-function loadUndici(): typeof Undici {
-  const original: unknown = Reflect.get(globalThis, NODE_DISPATCHER);
-  const require = createRequire(import.meta.url);
-  const undici = require('undici') as typeof Undici;
-  if (original !== undefined) Reflect.set(globalThis, NODE_DISPATCHER, original);
-  return undici;
-}
-
-export function createPool(origin: string, options: PoolOptions): Undici.Pool {
+export function createPool(origin: string, options: PoolOptions): Pool {
   const url = new URL(origin);
   if (findProxy(stripBrackets(url.hostname), getPort(url)) === undefined)
     return new Pool(origin, options);
@@ -40,7 +27,7 @@ export function createGuardedPool(
   origin: string,
   options: GuardedPoolOptions,
   rules: AddressRules,
-): Undici.Pool {
+): Pool {
   const url = new URL(origin);
   const isTls = url.protocol === 'https:';
   const { timeout, keepAliveInitialDelay } = options.connect;
@@ -73,21 +60,18 @@ export function createGuardedPool(
 }
 
 /** Returns undefined unless Node's `fetch` would follow HTTPS_PROXY and Parley has no proxy of its own. */
-export function createEnvProxyPool(options: PoolOptions): Undici.Dispatcher | undefined {
+export function createEnvProxyPool(options: PoolOptions): Dispatcher | undefined {
   const { NODE_USE_ENV_PROXY: setting, NODE_OPTIONS: flags = '' } = process.env;
   const isOn =
     setting === '1' || [...process.execArgv, ...flags.split(' ')].includes('--use-env-proxy');
   return isOn && getOutboundProxy() === undefined ? new EnvHttpProxyAgent(options) : undefined;
 }
 
-/** The wrapper is for Node's `fetch`, which is built on an older undici. */
-export function createFetchDispatcher(): Undici.Dispatcher {
-  return new Dispatcher1Wrapper(new Agent({ connect: createConnector({ allowH2: false }) }));
+export function createFetchDispatcher(): Dispatcher {
+  return new Agent({ allowH2: false, connect: createConnector({ allowH2: false }) });
 }
 
-function createConnector(
-  options: Undici.buildConnector.BuildOptions,
-): Undici.buildConnector.connector {
+function createConnector(options: buildConnector.BuildOptions): buildConnector.connector {
   const connect = buildConnector(options);
   return (to, done) => {
     const [host, port] = [stripBrackets(to.hostname), getPort(to)];

@@ -2,6 +2,7 @@
  * The platform services that the SDK needs. They are injected so that tests can control time and randomness. Nothing
  * else in the SDK references window, document, process or Buffer.
  */
+import { platformFetch } from '../../../core/portable/platform-fetch.ts';
 export interface HostPort {
   /**
    * The device's wall clock, in ms. Used for display and, together with the monotonic clock, to measure how long a
@@ -90,7 +91,7 @@ export function platformHost(): HostPort {
       const timer = setTimeout(fn, ms);
       return () => clearTimeout(timer);
     },
-    fetch: (input, init) => fetch(input, init),
+    fetch: platformFetch,
     random: () => Math.random(),
     randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
     onSignal(fn) {

@@ -1,4 +1,5 @@
 /** Requests a model's answer from an OpenAI-compatible endpoint. */
+import { platformFetch } from '../../../core/portable/platform-fetch.ts';
 import { ChatCompletionError } from '../../../core/model-stream/completion-error.ts';
 import { toCompletionsUrl } from '../../../core/model-stream/completions-url.ts';
 import { readCompletion } from '../../../core/model-stream/read-completion.ts';
@@ -108,7 +109,7 @@ async function* post(
   signal: AbortSignal,
 ): AsyncGenerator<string, Response> {
   for (let attempt = 0; ; attempt++) {
-    const response = await fetch(toCompletionsUrl(url).href, {
+    const response = await platformFetch(toCompletionsUrl(url).href, {
       method: 'POST',
       headers: { authorization: `Bearer ${apiKey}`, 'content-type': 'application/json' },
       body: JSON.stringify({ ...request, stream: true }),

@@ -1,4 +1,5 @@
 /** Downloads the decrypted contents of a file. The URL carries its own authorization, and can point to a bucket. */
+import { platformFetch } from '../../../core/portable/platform-fetch.ts';
 import { ParleyError } from './errors.ts';
 import { type CallOptions, type ParleyOptions, TIMEOUT_MS } from './retries.ts';
 import { parseEndpoint } from './transport.ts';
@@ -16,7 +17,7 @@ export async function downloadPlaintext(
   const base = plaintextUrl.startsWith('/') ? parseEndpoint(client.url, client.token).url : '';
   const deadline = AbortSignal.timeout(Math.ceil(timeoutMs));
   try {
-    const response = await fetch(base + plaintextUrl, {
+    const response = await platformFetch(base + plaintextUrl, {
       signal: signal === undefined ? deadline : AbortSignal.any([signal, deadline]),
       cache: 'no-store',
     });

@@ -1,6 +1,7 @@
 /** Sends one Connect request with `fetch`, which works through any HTTP proxy and in any JavaScript runtime. */
 import { type DescMethod, fromBinary } from '@bufbuild/protobuf';
 import { base64Decode } from '@bufbuild/protobuf/wire';
+import { platformFetch } from '../../../core/portable/platform-fetch.ts';
 import { ErrorInfoSchema } from '../../../proto/gen/parley/v1/errors_pb.ts';
 import { ParleyError } from './errors.ts';
 import { decodeResponse } from './messages.ts';
@@ -62,7 +63,7 @@ export async function sendRequest({ url, token }: Endpoint, attempt: Attempt): P
   let response: Response;
   let bytes: Uint8Array;
   try {
-    response = await fetch(`${url}/${method.parent.typeName}/${method.name}`, {
+    response = await platformFetch(`${url}/${method.parent.typeName}/${method.name}`, {
       method: 'POST',
       headers: {
         authorization: `Bearer ${token}`,

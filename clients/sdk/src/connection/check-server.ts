@@ -2,6 +2,7 @@
  * Checks whether Parley responds at a URL and accepts this page. Browsers report a closed port, a missing path and a
  * CORS rejection with the same error, so this makes its own requests. They carry no token.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import { ConnectionError, type ProblemKind } from './connection-error.ts';
 
 const PROBE_MS = 5_000;
@@ -80,5 +81,7 @@ async function fetchMeta(url: string): Promise<Meta | undefined> {
 
 function request(url: string, mode: 'cors' | 'no-cors'): Promise<Response | undefined> {
   const signal = AbortSignal.timeout(PROBE_MS);
-  return fetch(`${url}/v1/meta`, { mode, signal, credentials: 'omit' }).catch(() => undefined);
+  return platformFetch(`${url}/v1/meta`, { mode, signal, credentials: 'omit' }).catch(
+    () => undefined,
+  );
 }

@@ -2,6 +2,7 @@
  * Keeps the client on the nearest gateway that responds. This module loads only if the server spans regions. It probes
  * after each connect, and whenever a request gets no response, because a lost region does not close its connections.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { HostPort } from '../host.ts';
 import { isDowngrade, type Gateways } from './gateways.ts';
 
@@ -133,5 +134,5 @@ async function fetchList(url: string, timeoutMs: number): Promise<readonly Gatew
 
 function requestList(url: string, timeoutMs: number): Promise<Response> {
   const base = url.replace(/^ws/, 'http').replace(/\/(v1\/ws)?$/, '');
-  return fetch(`${base}/v1/gateways`, { signal: AbortSignal.timeout(timeoutMs) });
+  return platformFetch(`${base}/v1/gateways`, { signal: AbortSignal.timeout(timeoutMs) });
 }

@@ -2,6 +2,7 @@
  * Chooses which server URL to connect to. Normally this is the URL that the application configured. While that URL is
  * unreachable, it falls back to one of the gateways that the server advertised during the last connection.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 export class Gateways {
   readonly #primary: string;
   #urls: readonly string[];
@@ -53,7 +54,7 @@ export async function fetchGateways(url: string): Promise<readonly string[]> {
   // Limitation: outside multi-region clusters (gateway-selector.ts), a web page does not
   // fail over to other hostnames, because they would have to allow its origin.
   if ('location' in globalThis || !url.startsWith('http')) return [];
-  const answer = await fetch(`${url.replace(/\/$/, '')}/v1/gateways`);
+  const answer = await platformFetch(`${url.replace(/\/$/, '')}/v1/gateways`);
   const gateways = (await answer.json()) as { readonly url: string }[];
   return gateways.map((gateway) => gateway.url);
 }

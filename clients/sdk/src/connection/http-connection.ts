@@ -2,6 +2,7 @@
  * The base class for long-polling and Connect, which provide a live connection over plain HTTP requests for networks
  * that block WebSockets. Outgoing frames are sent in separate requests. The subclass implements receiving.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { ClientFrame, ServerFrame, WireError } from '../protocol/contract.ts';
 import { ClientError, toClientError } from '../protocol/errors.ts';
 import { REASONS } from '../../../../core/portable/reasons.ts';
@@ -119,7 +120,7 @@ export abstract class HttpConnection implements TransportConnection {
     };
     try {
       const init = { ...this.#buildPost(o.body, o.type), signal: abort.signal };
-      const response = await (this.#fetch ?? fetch)(this.#url + path, init);
+      const response = await (this.#fetch ?? platformFetch)(this.#url + path, init);
       if (response.ok) return { response, done };
       throw toClientError((await response.json()) as WireError);
     } catch (error) {
@@ -202,7 +203,7 @@ export abstract class HttpConnection implements TransportConnection {
   #leave(): void {
     if (this.connectionId === '') return;
     const init = { ...this.#buildPost(this.#encodeBatch(['{"bye":{}}'])), keepalive: true };
-    (this.#fetch ?? fetch)(this.#url + this.submitPath, init).catch(() => undefined);
+    (this.#fetch ?? platformFetch)(this.#url + this.submitPath, init).catch(() => undefined);
   }
 
   /** `helloId` identifies the hello frame, in case that is what was rejected. */

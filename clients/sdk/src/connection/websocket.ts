@@ -1,4 +1,5 @@
 /** `parley.v1.json` over WebSocket: each message is a frame or an array of frames. */
+import { getHttp1Option } from '../../../../core/portable/platform-fetch.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { takeBatch } from './frame-batch.ts';
 import { fetchGateways } from './gateways.ts';
@@ -17,6 +18,10 @@ export interface SocketLike {
 
 export type SocketConstructor = new (url: string, protocols: string[]) => SocketLike;
 
+interface NodeGlobals {
+  readonly process?: { getBuiltinModule?(name: 'http'): { readonly WebSocket?: unknown } };
+}
+
 const SUBPROTOCOL = 'parley.v1.json';
 const CLOSING = 2;
 
@@ -29,13 +34,20 @@ export function webSocketTransport(socket?: SocketConstructor): Transport {
       if (make === undefined)
         return createFailedConnection(events, 'no WebSocket on this platform');
       try {
-        return new WebSocketConnection(new make(toWebSocketUrl(url), [SUBPROTOCOL]), events);
+        return new WebSocketConnection(openSocket(make, toWebSocketUrl(url)), events);
       } catch (error) {
         return createFailedConnection(events, String(error));
       }
     },
     gateways: fetchGateways,
   };
+}
+
+/** Only Node's own WebSocket takes options in place of the protocols. */
+function openSocket(make: SocketConstructor, url: string): SocketLike {
+  const protocols = [SUBPROTOCOL];
+  const isNode = make === (globalThis as NodeGlobals).process?.getBuiltinModule?.('http').WebSocket;
+  return new make(url, isNode ? ({ protocols, ...getHttp1Option() } as never) : protocols);
 }
 
 /** Converts `https://host` to `wss://host/v1/ws`. A ws: URL is returned unchanged. */

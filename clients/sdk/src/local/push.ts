@@ -3,6 +3,7 @@
  * token from its platform. In both cases, the push target is registered with the server on every startup, because the
  * platform can change it.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { Push, PushState, PushTarget } from '../client-interface.ts';
 import { ClientError, featureDisabledError } from '../protocol/errors.ts';
 import { Cell } from '../store.ts';
@@ -104,7 +105,7 @@ export class DevicePush implements Push {
   }
 
   async #fetchServerKey(): Promise<string> {
-    const answer = await fetch(`${this.#options.url.replace(/\/$/, '')}/v1/meta`);
+    const answer = await platformFetch(`${this.#options.url.replace(/\/$/, '')}/v1/meta`);
     const { push } = (await answer.json()) as { readonly push?: { readonly webPushKey?: string } };
     if (push?.webPushKey === undefined) throw featureDisabledError('push');
     return push.webPushKey;

@@ -2,6 +2,7 @@
  * Support for file attachments. Pass it to `createClient` as `media`, and use it to fetch the files of incoming
  * messages. It is separate from the client so that applications without attachments do not load it.
  */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { Attachment, LinkCard } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import {
@@ -88,7 +89,7 @@ class LiveFiles implements MediaFiles {
 
   constructor({ shelf: store = memoryFiles(), fetch: get, put = putPart }: MediaFilesOptions) {
     this.#store = store;
-    this.#fetch = get ?? ((url, init) => fetch(url, init));
+    this.#fetch = get ?? platformFetch;
     this.#put = put;
   }
 

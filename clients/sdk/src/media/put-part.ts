@@ -1,4 +1,5 @@
 /** Uploads one part, or one piece of a part, to its upload URL. */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 export interface PartLink {
@@ -30,7 +31,7 @@ async function putWithFetch(
   { signal }: PutOptions,
 ): Promise<void> {
   const headers = toHeaders(link);
-  const answer = await fetch(link.url, { method: 'PUT', headers, body, signal }).catch(
+  const answer = await platformFetch(link.url, { method: 'PUT', headers, body, signal }).catch(
     (cause: unknown) => {
       throw interruptedError(cause);
     },

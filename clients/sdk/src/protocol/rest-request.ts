@@ -1,4 +1,5 @@
 /** Sends a request to the REST API and reports every failure as a ClientError. */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { WireError } from './contract.ts';
 import { ClientError, toClientError } from './errors.ts';
 
@@ -17,7 +18,7 @@ export async function requestJson(
   path: string,
   o: RequestOptions,
 ): Promise<unknown> {
-  const { url, fetch: call = fetch, timeoutMs = REQUEST_MS } = o;
+  const { url, fetch: call = platformFetch, timeoutMs = REQUEST_MS } = o;
   const headers: Record<string, string> = {};
   if (o.body !== undefined) headers['content-type'] = 'application/json';
   if (o.token !== undefined) headers['authorization'] = `Bearer ${o.token}`;

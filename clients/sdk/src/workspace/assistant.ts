@@ -1,4 +1,5 @@
 /** Summaries and suggested replies. They require the server's `assistant` feature and an unencrypted conversation. */
+import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { WireError } from '../protocol/contract.ts';
@@ -76,7 +77,7 @@ async function generate(
   signal?.addEventListener('abort', abort);
   let cancelTimeout = host.after(SILENCE_MS_MAX, abort);
   try {
-    const response = await fetch(url + path, {
+    const response = await platformFetch(url + path, {
       method: 'POST',
       headers: {
         authorization: `Bearer ${token}`,
