@@ -5,10 +5,10 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { waitForRemoteHolds } from './hold-wait.ts';
 
 describe('a broker without a database', () => {
-  it('waits until a gateway has applied the legal holds, even one whose file store is unavailable', async () => {
+  it('waits until a gateway has applied the legal holds', async () => {
     const time = new VirtualTime();
     const warnings: string[] = [];
-    let gateway: { canServe: boolean; awaitsHolds?: boolean } | undefined;
+    let gateway: { awaitsHolds: boolean } | undefined;
     let isApplied = false;
     void waitForRemoteHolds({
       listNodes: () => [2, 3],
@@ -17,12 +17,12 @@ describe('a broker without a database', () => {
       timers: time,
       log: { ...NOOP_LOGGER, warn: (message) => void warnings.push(message) },
     }).then(() => (isApplied = true));
-    for (gateway of [undefined, { canServe: false }, { canServe: true, awaitsHolds: true }]) {
+    for (gateway of [undefined, { awaitsHolds: true }]) {
       await time.advance(40_000);
       assert.equal(isApplied, false);
     }
     assert.equal(warnings.length, 1);
-    gateway = { canServe: false, awaitsHolds: false };
+    gateway = { awaitsHolds: false };
     await time.advance(2000);
     assert.equal(isApplied, true);
   });

@@ -9,9 +9,7 @@ interface HoldWaitOptions {
   /** The nodes to query, with the likeliest first. */
   readonly listNodes: () => readonly number[];
   /** Rejects if the node is unreachable or serves no clients. */
-  readonly queryNode: (
-    node: number,
-  ) => Promise<{ readonly canServe: boolean; readonly awaitsHolds?: boolean | undefined }>;
+  readonly queryNode: (node: number) => Promise<{ readonly awaitsHolds?: boolean | undefined }>;
   readonly isStopping: () => boolean;
   readonly timers: Timers;
   readonly log: Logger;
@@ -27,8 +25,7 @@ export async function waitForRemoteHolds(options: HoldWaitOptions): Promise<void
     const nodes = listNodes();
     const node = nodes[poll % nodes.length];
     const state = node === undefined ? undefined : await queryNode(node).catch(() => undefined);
-    // A 0.6.0 gateway does not report on holds, and sends them as soon as it can serve.
-    if (state !== undefined && !(state.awaitsHolds ?? !state.canServe)) return;
+    if (state !== undefined && state.awaitsHolds !== true) return;
     if (poll === POLLS_BEFORE_WARNING)
       log.warn(
         'expired messages are not deleted until a gateway confirms the legal holds: start a gateway, and check it with parley doctor',

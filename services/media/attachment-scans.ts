@@ -39,7 +39,7 @@ interface Scan {
   expiresMs: number;
 }
 
-/** Released clients show `text` to the sender of a refused message. */
+/** Clients can show `text` to the sender of a refused message. */
 const REJECTIONS = {
   file_infected: { text: 'The virus scanner blocked this file.', download: 'MEDIA_UNKNOWN' },
   file_unreadable: {

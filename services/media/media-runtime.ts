@@ -1,5 +1,4 @@
 /** Starts the media service for uploaded files on the main thread, with the configured file store. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import { ignoreReason } from '../../core/errors.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
@@ -28,7 +27,6 @@ import { StorageLimits } from './storage-limits.ts';
 import { openFileDisk } from './file-disk.ts';
 import { COLLECTION_JOB, FILE_NAMES_JOB } from './contract.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { ProbedService } from '../../platform/outbound/probed-service.ts';
 import { OutageFilter } from './outage-filter.ts';
 import { UploadPieces } from './upload-pieces.ts';
@@ -41,7 +39,6 @@ interface MediaRuntimeOptions extends ServiceOptions {
   readonly services: { readonly privacy: { waitForHolds(): Promise<void> } };
   readonly getFileStore: () => FileStore;
   readonly fileHealth: ProbedService | undefined;
-  readonly nodes: { haveAllReached(level: number): Promise<boolean> };
 }
 
 const SCANNER_PROBE_MS_MAX = 8_000;
@@ -49,8 +46,6 @@ const COLLECT_MS = 60_000;
 const PIECE_SWEEP_MS = 60 * MINUTE;
 /** The pause between the batches of a backlog. */
 const BACKLOG_MS = 1_000;
-/** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
-const NODES_WAIT_MS = 1_000;
 
 export class MediaRuntime {
   readonly service: Media;
@@ -65,16 +60,11 @@ export class MediaRuntime {
   readonly jobs: readonly Job[];
 
   constructor(options: MediaRuntimeOptions) {
-    const { config, database, secret, broker, nodes, log } = options;
+    const { config, database, secret, broker, log } = options;
     const files = options.getFileStore();
     this.#log = log;
     this.#previewFetcher = new PreviewFetcher(config);
-    this.#names = new NameEncryption(database, secret, () =>
-      Promise.race([
-        nodes.haveAllReached(FEATURE_LEVEL.hardening),
-        sleep(NODES_WAIT_MS, false, { ref: false }),
-      ]),
-    );
+    this.#names = new NameEncryption(database, secret);
     const limits = new StorageLimits({
       database,
       disk: openFileDisk(config),

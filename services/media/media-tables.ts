@@ -107,9 +107,8 @@ export const GROUP_IMAGE: Uint8Array = new Uint8Array(16);
 export const REPLACED_IMAGE = 1;
 
 /**
- * The `worked_at` value of a queued file. Claims are recorded in `claimed_at` instead, because version 0.2.0 claims any
- * file whose `worked_at` is null or in the past, and would serve a video without stripping its location metadata. The
- * index `media_queued` uses the same value.
+ * The `worked_at` value of a queued file. Claims are recorded in `claimed_at`. The index
+ * `media_queued` uses the same value.
  */
 const QUEUED = `'9999-01-01T00:00:00Z'::timestamptz`;
 const LEASE_MS = 180_000;
@@ -321,7 +320,7 @@ export class MediaTables {
     workedMs?: number,
   ): Promise<boolean> {
     const uuid = toUuid('med', row.mediaId);
-    const [name, encryptedName] = await this.#names.encode(uuid, row.name);
+    const [name, encryptedName] = this.#names.encode(uuid, row.name);
     const values = [
       uuid,
       toUuid('usr', row.uploaderId),
@@ -405,7 +404,7 @@ export class MediaTables {
       table: 'media',
       key: ['media_id'],
       lease: { column: 'claimed_at', durationMs: LEASE_MS, isStartTime: true, isValid },
-      // Also takes over files that were queued or abandoned by nodes running 0.2.0. A `ready` file is claimed only once.
+      // Also takes over files that version 0.2.0 left queued or abandoned. A `ready` file is claimed only once.
       isDue: `not encrypted and ${isValid} and (worked_at is null or (worked_at = ${QUEUED} and claimed_at is null)
         or (state = 'processing' and coalesce(claimed_at, worked_at) < now() - interval '${LEASE_MS} ms'))`,
       isPending: `not encrypted and ${isValid} and (worked_at is null or worked_at = ${QUEUED} or state = 'processing')`,

@@ -1,7 +1,5 @@
 /**
- * Encrypts the original names of files in PostgreSQL. Older versions only read the plaintext column, so encryption does
- * not start until all nodes have been upgraded. A row in `backfills` signals this to all nodes, and upgraded nodes can
- * read both forms.
+ * Encrypts the original names of files in PostgreSQL. Versions up to 0.2.0 stored them as plaintext in `name`.
  */
 import { hkdfSync } from 'node:crypto';
 import type { Database, Row, Statement } from '../../platform/database/database.ts';
@@ -49,20 +47,16 @@ export function decodeFileName(cipher: FieldCipher, row: Row): string {
 export class NameEncryption {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
-  readonly #areNodesUpgraded: () => Promise<boolean>;
-  #isEnabled = false;
 
   /** `secret` comes from the key file. */
-  constructor(database: Database, secret: Uint8Array, areNodesUpgraded: () => Promise<boolean>) {
+  constructor(database: Database, secret: Uint8Array) {
     this.#database = database;
-    this.#areNodesUpgraded = areNodesUpgraded;
     this.#sealer = createFileNameCipher(secret);
   }
 
   /** Returns the values of the columns `name` and `encrypted_name` for the file with this UUID. */
-  async encode(uuid: string, name: string): Promise<readonly [string, Uint8Array | null]> {
-    if (name === '' || !(await this.#enableIfPossible())) return [name, null];
-    return ['', this.#sealer.seal(uuid, name)];
+  encode(uuid: string, name: string): readonly [string, Uint8Array | null] {
+    return ['', name === '' ? null : this.#sealer.seal(uuid, name)];
   }
 
   decode(row: Row): string {
@@ -70,12 +64,12 @@ export class NameEncryption {
   }
 
   /**
-   * Encrypts the remaining plaintext names, if encryption is enabled. Safe to interrupt and to run on several nodes.
+   * Encrypts the remaining plaintext names. Safe to interrupt and to run on several nodes.
    * Returns true (only once) if the table was too large to rewrite, in which case its free space may still contain
    * plaintext names.
    */
   async backfill(signal: AbortSignal): Promise<boolean> {
-    if (!(await this.#enableIfPossible())) return false;
+    await this.#database.query(ENABLE, []);
     const [state] = await this.#database.query(STATE, []);
     for (let found = BATCH; found === BATCH;) {
       if (signal.aborted) return false;
@@ -87,16 +81,6 @@ export class NameEncryption {
       found = rows.length;
     }
     return state?.['is_finished'] !== true && !(await this.#rewriteTable());
-  }
-
-  async #enableIfPossible(): Promise<boolean> {
-    if (this.#isEnabled) return true;
-    if ((await this.#database.query(STATE, [])).length === 0) {
-      if (!(await this.#areNodesUpgraded())) return false;
-      await this.#database.query(ENABLE, []);
-    }
-    this.#isEnabled = true;
-    return true;
   }
 
   /** PostgreSQL keeps old row versions in its files until the table is rewritten. */

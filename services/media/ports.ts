@@ -57,7 +57,7 @@ export interface PieceStore {
   read(key: string, position: number): Promise<Uint8Array | undefined>;
   /** Idempotent. */
   remove(key: string, position: number): Promise<void>;
-  /** Removes the older pieces that have outlived their upload, which a crash or an older node can cause. */
+  /** Removes the older pieces that have outlived their upload, which a crash can cause. */
   removeOrphans(beforeMs: number): Promise<void>;
 }
 

@@ -62,8 +62,6 @@ export interface PushMessage {
   readonly titleCount?: number | undefined;
   /** The replies, keywords and `@here` that the title adds to `titleCount`. */
   readonly extraCount?: number | undefined;
-  /** True if `extraCount` includes this message. Service workers of 0.5.0 count such messages themselves. */
-  readonly isUncounted?: boolean;
   /** A function, because only browsers need the result. */
   readonly listMarkers?: (() => PushMarkers) | undefined;
   /** The sender of an encrypted DM. Only browsers receive this, because their push service cannot read the payload. */

@@ -3,7 +3,7 @@ import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import { groupBy } from '../../core/collections/chunks.ts';
 import { NO_ID } from '../../core/commands/command.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -182,12 +182,6 @@ export class NoticeFetcher {
       answer.then(done, fail).finally(() => late.cancel());
     });
   }
-}
-
-/** A 0.2.0 broker rejects `through`, so it can return only the newest messages. */
-export function ignoreOldBroker(thrown: unknown): ReadonlyMap<number, FetchedMessage> {
-  if (toParleyError(thrown).reason === 'UNKNOWN_FIELD') return new Map();
-  throw thrown;
 }
 
 export function listSequences(after: number, through: number): number[] {

@@ -300,9 +300,6 @@ export class Notifier {
         ...buildPushMessage(context, target),
         ...icon,
         encrypted: encrypted.get(one),
-        isUncounted: (extras ?? []).some(
-          (each) => each.conversation === conversation && each.sequence === message.sequence,
-        ),
       };
       return [one, addIds(push, toSubject(one), target)];
     });

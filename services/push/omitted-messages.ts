@@ -6,7 +6,6 @@ import { getSenderUuid, type Candidate } from './candidates.ts';
 import type { LiveUsers, UserLookup } from './contract.ts';
 import {
   findMember,
-  ignoreOldBroker,
   type FetchedMessage,
   type FetchedNotice,
   type NoticeFetcher,
@@ -45,7 +44,7 @@ export async function addOmittedMessages(
 ): Promise<FetchedNotice> {
   let readers: readonly Reader[] | undefined;
   for (const rows of splitIntoChunks(sequences.toReversed(), ROWS_AT_ONCE)) {
-    const page = await deps.notices.fetchOmitted(newest, rows).catch(ignoreOldBroker);
+    const page = await deps.notices.fetchOmitted(newest, rows);
     if (page.size === 0) continue;
     readers ??= await loadReaders(deps, newest);
     if (readers.length === 0) break;

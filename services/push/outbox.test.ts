@@ -17,7 +17,6 @@ async function countUndelivered(results: PushResult[], isConcurrent: boolean): P
     tables: { add: async () => new Set() },
     sender: { send: async () => pending.shift() },
     random: { unit: () => 0 },
-    usesRounds: () => true,
     clock: time,
     timers: time,
     log: NOOP_LOGGER,

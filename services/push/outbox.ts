@@ -35,8 +35,6 @@ export interface OutboxOptions {
   readonly sender: Sender;
   /** Whether to record the outcomes of the notifications that need no row. */
   readonly hasTrace: boolean;
-  /** False while a worker of version 0.3.0 or older may take over. Those need a row for every delivery. */
-  readonly usesRounds: () => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -167,11 +165,11 @@ export class Outbox {
 
   /** Records deliveries before they are sent. Returns those that no other worker has, each for `send` or `finish`. */
   async reserve(deliveries: readonly Delivery[]): Promise<ReadonlySet<Delivery>> {
-    const { unread, usesRounds, clock } = this.#options;
+    const { unread, clock } = this.#options;
     const fresh = deliveries.filter((one) => !this.#hasRow(one));
     if (fresh.length === 0) return new Set(deliveries);
     return this.#serialize(async () => {
-      const listed = fresh.splice(0, usesRounds() ? LISTED_MAX - this.#listed.size : 0);
+      const listed = fresh.splice(0, LISTED_MAX - this.#listed.size);
       const own = await this.#addRows(fresh);
       if (listed.length > 0) {
         // Finish a failed flush first, so that the list does not overwrite a trace.
@@ -285,12 +283,12 @@ export class Outbox {
 
   /** A delivery leaves the list only after its row, if it needs one, is stored. A retry repeats no completed write. */
   async #flush(): Promise<void> {
-    const { tables, unread, hasTrace, usesRounds, clock } = this.#options;
+    const { tables, unread, hasTrace, clock } = this.#options;
     const [settled, added]: [[Delivery, Settlement][], [Delivery, Settlement][]] = [[], []];
     for (const [delivery, outcome] of this.#outcomes) {
       const hasFailed = outcome.state === 'waiting' || (outcome.tried && outcome.state !== 'taken');
       if (this.#hasRow(delivery)) settled.push([delivery, outcome]);
-      else if (hasFailed || !usesRounds()) added.push([delivery, outcome]);
+      else if (hasFailed) added.push([delivery, outcome]);
       else {
         if (hasTrace) this.#untraced.push(outcome);
         this.#markRecorded(delivery);

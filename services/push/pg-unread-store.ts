@@ -1,4 +1,4 @@
-/** The UnreadStore in PostgreSQL. Workers of older versions use the same tables during an upgrade and after a rollback. */
+/** The UnreadStore in PostgreSQL. */
 import type { Database, Row, Value } from '../../platform/database/database.ts';
 import { groupBy } from '../../core/collections/chunks.ts';
 import { readText } from '../../platform/database/rows.ts';
@@ -27,7 +27,7 @@ const GIVEN = `json_populate_recordset(null::${SCHEMA}.unread, $1::json)`;
 const NOTIFIED = `case when (t.notified ->> 'epoch')::bigint = t.epoch then t.notified - 'epoch' end`;
 const STATE = `user_id as "user", conversation_id as conversation, unread, mentions, notify, epoch, position,
   coalesce(round(date_part('epoch', mute_until) * 1000), 0) as "muteUntilMs", ${NOTIFIED} as notified`;
-/** Older workers record some displayed notifications only in `deliveries`. */
+/** Versions up to 0.4.0 stored some displayed notifications only in `deliveries`. */
 const IS_ACCEPTED = `(d.user_id, d.conversation_id) = (t.user_id, t.conversation_id)
   and d.state = 'taken' and d.kind = 'message'`;
 
@@ -45,7 +45,7 @@ const LIST_USERS = selectStates(
   `select user_id as "user" from ${SCHEMA}.unread where conversation_id = $1 and ${IS_USED}`,
 );
 
-/** Writes in key order, so that two workers cannot deadlock. Version 0.4.0 orders `notified` by `revision`. */
+/** Writes in key order, so that two workers cannot deadlock. `revision` orders `notified` against the rows of `changes`. */
 function upsertStates(source: string, hasNotified: string): string {
   const hasCounts = '(t.epoch, t.position) <= (excluded.epoch, excluded.position)';
   const counts = ['unread', 'mentions', 'notify', 'mute_until', 'epoch', 'position'].map(
@@ -72,7 +72,7 @@ const REMOVE = `with ${MARK_RETRACTED}, found as materialized (
   removed as (delete from ${SCHEMA}.unread where (${KEY}) in (select ${KEY} from found where is_empty))
   select concat_ws(' ', ${KEY}) as key from found where not is_empty`;
 
-/** Version 0.4.0 appends its states to `changes`, and merges them up to two minutes later. */
+/** The data of 0.4.0 can have unmerged states in `changes`. */
 const MERGE_CHANGES = `with merged as (delete from ${SCHEMA}.changes where (batch, number) in (
     select batch, number from ${SCHEMA}.changes order by batch, number for update) returning states)
   ${upsertStates(
@@ -83,12 +83,9 @@ const MERGE_CHANGES = `with merged as (delete from ${SCHEMA}.changes where (batc
 
 export class PgUnreadStore implements UnreadStore {
   readonly #database: Pick<Database, 'query'>;
-  readonly #mayDelete: () => boolean;
 
-  /** `mayDelete` is false while a worker of version 0.4.0 may run, because its cached state would replace a missing row. */
-  constructor(database: Pick<Database, 'query'>, mayDelete: () => boolean) {
+  constructor(database: Pick<Database, 'query'>) {
     this.#database = database;
-    this.#mayDelete = mayDelete;
   }
 
   async load(members: readonly Member[]): Promise<readonly UnreadState[]> {
@@ -117,15 +114,6 @@ export class PgUnreadStore implements UnreadStore {
   }
 
   async save(states: readonly UnreadState[]): Promise<void> {
-    if (!this.#mayDelete()) {
-      // Older workers do not know these levels.
-      const compatible = states.map((one) => ({
-        ...one,
-        notify: one.notify.replace('direct-', ''),
-      }));
-      if (states.length > 0) await this.#query('save', SAVE, [toJson(compatible)]);
-      return;
-    }
     const empty = states.filter(isEmptyState);
     const removed = new Set(empty.map(getMemberKey));
     if (empty.length > 0)

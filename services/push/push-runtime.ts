@@ -1,11 +1,9 @@
 /** One thread's push stores, providers and worker. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId, encodeUuid, type UserId } from '../../core/ids.ts';
 import type { MetricSample } from '../../core/monitoring/observe.ts';
-import { NO_ID } from '../../core/commands/command.ts';
 import { SharedPositions } from '../../platform/journal/shared-positions.ts';
 import type { PositionStore } from '../../platform/journal/contract.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -54,7 +52,7 @@ export interface PushNode
   extends Pick<NodeContext, 'shards' | 'worker' | 'isHelper' | 'isCutOff' | 'log'> {
   readonly settings: PushSettings;
   readonly keyWrap: KeyWrap;
-  readonly broker: Pick<BrokerClient, 'createEventSource' | 'requireLevel'>;
+  readonly broker: Pick<BrokerClient, 'createEventSource'>;
   readonly ids: PushIds;
   readonly live: LiveUsers;
   readonly getNames: UserLookup['getNames'];
@@ -62,7 +60,6 @@ export interface PushNode
   readonly whenDue: WorkTrigger;
 }
 
-const AGAIN_MS = 3_000;
 const STOP_MS = 1_000;
 const RELATIONS_AT_ONCE = 500;
 
@@ -78,25 +75,21 @@ export class PushRuntime {
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #hasHandedOver = false;
-  #level = 0;
 
   constructor(node: PushNode, database: Database) {
     this.#node = node;
     this.#database = database;
     this.#sealing = new NameEncryption(database);
     this.tables = new PushTables(database, this.#sealing.sealer);
-    const isUpgraded = (): boolean => this.#level >= FEATURE_LEVEL.pushUnreadOnly;
     this.unread = new RedisSwitch({
       database,
-      postgres: new PgUnreadStore(database, isUpgraded),
+      postgres: new PgUnreadStore(database),
       urls: node.settings.redisUrls,
-      isUpgraded,
       clock: REAL_CLOCK,
     });
     const shared = { ...PUSH_JOB, timers: REAL_TIMERS, log: node.log };
     const expiries = createExpiryWalk(database);
     this.#jobs = [
-      new Job({ ...shared, run: () => this.#checkUpgrade() }),
       new Job({ ...shared, run: (job) => this.#startWorker(job) }),
       new Job({
         ...shared,
@@ -157,26 +150,8 @@ export class PushRuntime {
     return countSpareConnections(this.#database, nodes);
   }
 
-  /** Workers are upgraded before brokers, so at each feature level no older worker is left, and none can return. */
-  async #checkUpgrade(): Promise<number> {
-    try {
-      for (const level of [
-        FEATURE_LEVEL.pushRounds,
-        FEATURE_LEVEL.pushUnreadOnly,
-        FEATURE_LEVEL.expiryNotices,
-      ]) {
-        await this.#node.broker.requireLevel(NO_ID, level);
-        this.#level = Math.max(this.#level, level);
-      }
-      return Infinity;
-    } catch {
-      return AGAIN_MS;
-    }
-  }
-
   get #scansExpired(): boolean {
-    if (this.#hasHandedOver || this.#level < FEATURE_LEVEL.expiryNotices) return false;
-    return this.#worker?.scansDevices === true;
+    return !this.#hasHandedOver && this.#worker?.scansDevices === true;
   }
 
   async #startWorker(job: Job): Promise<void> {
@@ -213,7 +188,6 @@ export class PushRuntime {
       unread: this.unread,
       hasTrace: settings.pushTrace === 'on',
       namesEncryptedSender: settings.pushEncryptedSender === 'on',
-      usesRounds: () => this.#level >= FEATURE_LEVEL.pushRounds,
       whenDue: this.#node.whenDue,
       people: this.#createUserLookup(),
       ids: this.#node.ids,

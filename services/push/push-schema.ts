@@ -54,7 +54,7 @@ export const MIGRATIONS: readonly Migration[] = [
     number: 2,
     name: 'rounds',
     // A round has one element per delivery in each array from `users` on. It is open while `due_at` is set. Main storage
-    // keeps a row of up to one page out of the TOAST table. Older versions write nulls to the new columns of `unread`.
+    // keeps a row of up to one page out of the TOAST table. Existing rows of `unread` have nulls in the new columns.
     sql: `
       create table ${SCHEMA}.rounds (
         round_id uuid primary key,

@@ -177,7 +177,6 @@ class Fixture {
       tables: ledger,
       unread: this.unread,
       hasTrace: true,
-      usesRounds: () => true,
       people: {
         getNames: () => Promise.resolve(new Map()),
         areBlocked: () => Promise.resolve([]),

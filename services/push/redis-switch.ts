@@ -18,8 +18,6 @@ interface RedisSwitchOptions {
   readonly postgres: UnreadStore;
   /** Empty selects PostgreSQL. */
   readonly urls: readonly string[];
-  /** Whether every node supports Redis. */
-  readonly isUpgraded: () => boolean;
   readonly clock: Clock;
 }
 
@@ -190,7 +188,7 @@ export class RedisSwitch implements UnreadStore {
   }
 
   async #createRow(): Promise<Row | undefined> {
-    if (this.#scripts === undefined || !this.#options.isUpgraded()) return undefined;
+    if (this.#scripts === undefined) return undefined;
     await this.#options.database.query(CREATE, []);
     return this.#readRow();
   }

@@ -1,6 +1,6 @@
 /**
  * The statements of the `rounds` table, where one row describes many deliveries. A row with `due_at` lists a worker's
- * unanswered notifications. A row without it is a trace, and does not change. Version 0.4.0 reads both kinds.
+ * unanswered notifications. A row without it is a trace, and does not change.
  */
 import { KEYS, NOT_ERASED, SCHEMA } from './push-schema.ts';
 

@@ -34,9 +34,9 @@ export interface Notified {
   readonly read: number;
   /** For each device, the newest messages that were sent and not retracted, oldest first. No list is empty. */
   readonly shown: Readonly<Record<string, readonly number[]>>;
-  /** Oldest first, and never empty. A 0.5.0 worker discards them. */
+  /** Oldest first, and never empty. */
   readonly extras?: readonly Extra[];
-  /** By device. A 0.5.0 worker discards these too. */
+  /** By device. */
   readonly superseded?: Readonly<Record<string, readonly Superseded[]>>;
 }
 

@@ -60,7 +60,7 @@ describe('the push worker', () => {
   describe('with unread counts in PostgreSQL', () => {
     testPushModel(SEEDS, async (time) => ({
       tables: await resetTables(time),
-      unread: new PgUnreadStore(database, () => true),
+      unread: new PgUnreadStore(database),
     }));
   });
 

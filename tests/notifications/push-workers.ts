@@ -167,7 +167,6 @@ export class PushWorkers {
       keyWrap: { wrap: (bytes) => bytes, unwrap: (bytes) => bytes },
       whenDue: (fire) => this.#time.every(1_000, fire),
       hasTrace: this.#scenario.chance(0.5),
-      usesRounds: () => true,
       canary: '',
     });
     owner.worker.start();

@@ -22,7 +22,6 @@ describe('switching the store of unread counts', () => {
   const state = createUnreadState();
   const workers: RedisSwitch[] = [];
   let database: Database;
-  let isUpgraded: boolean;
 
   const sql = (text: string): Promise<unknown> => database.session((one) => one.run(text));
   const countHashes = (): number => server.runCli('KEYS', '*').split(state.user).length - 1;
@@ -30,13 +29,12 @@ describe('switching the store of unread counts', () => {
   /** `path` selects a Redis database. Without it, the worker uses PostgreSQL. */
   function createWorker(path?: string): RedisSwitch {
     const urls = path === undefined ? [] : [`redis://${server.address}${path}`];
-    const postgres = new PgUnreadStore(database, () => true);
+    const postgres = new PgUnreadStore(database);
     const worker = new RedisSwitch({
       database,
       postgres,
       urls,
       clock,
-      isUpgraded: () => isUpgraded,
     });
     workers.push(worker);
     return worker;
@@ -54,7 +52,6 @@ describe('switching the store of unread counts', () => {
   before(() => server.start());
   after(() => server.remove());
   beforeEach(async () => {
-    isUpgraded = true;
     server.runCli('FLUSHALL');
     database = new Database({ target: fresh.target, poolMax: 1 });
     await sql(`drop schema if exists ${SCHEMA} cascade`);
@@ -123,17 +120,6 @@ describe('switching the store of unread counts', () => {
     await run(a);
     await a.finishRecount([state.user], state.epoch);
     assert.deepEqual(await readBadges(a, [state]), [undefined]);
-  });
-
-  it('uses PostgreSQL until every node is upgraded', async () => {
-    isUpgraded = false;
-    const a = createWorker('/0');
-    await recount(a, [state]);
-    assert.equal(countHashes(), 0);
-    isUpgraded = true;
-    await run(a);
-    await recount(a, [state]);
-    assert.equal(countHashes(), 1);
   });
 
   it('gives a restored copy its own keys in the same Redis, and erases a user from the old keys too', async () => {

@@ -244,11 +244,8 @@ describe('service tokens', () => {
     const tokenId = (await create(ana.api, ['admin'])).token?.tokenId ?? '';
     await cli.revokeToken({ tokenId });
     const key = new Uint8Array(32);
-    const tables = new WebhookTables(
-      stores.database,
-      createSecretWrap(key),
-      async () => true,
-      (webhook) => findWebhookCreator(stores, webhook),
+    const tables = new WebhookTables(stores.database, createSecretWrap(key), (webhook) =>
+      findWebhookCreator(stores, webhook),
     );
     await tables.prepare();
     try {

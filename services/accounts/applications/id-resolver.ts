@@ -33,18 +33,12 @@ export interface ConversationIds {
   readonly key: string;
   readonly type: string;
   readonly kind: 'direct' | 'group';
-  /** Empty if the shard's leader runs an older version. */
   readonly founderUserIds: readonly string[];
 }
 
 interface ResolvedConversation extends ConversationIds {
   /** False if the conversation belongs to the workspace. */
   readonly isApplicationOwned: boolean;
-}
-
-interface CachedConversation {
-  readonly ids: ConversationIds;
-  readonly expireMs: number;
 }
 
 interface IdResolverOptions {
@@ -60,14 +54,12 @@ const CONVERSATIONS_AT_ONCE = 32;
 /** External IDs expire from the cache because their users can be erased. An account never gains an external ID. */
 const EXTERNAL_ID_MS = 60_000;
 const REFRESH_RETRY_MS = 5_000;
-/** An older leader's response lacks the founders, which an upgrade adds. */
-const INCOMPLETE_MS = 5_000;
 
 /** A lookup rejects if an ID is not cached and its database or shard is unavailable. */
 export class IdResolver {
   readonly #options: IdResolverOptions;
   readonly #users = new BoundedMap<string, CachedUser>(USERS_MAX);
-  readonly #conversations = new BoundedMap<string, CachedConversation>(CONVERSATIONS_MAX);
+  readonly #conversations = new BoundedMap<string, ConversationIds>(CONVERSATIONS_MAX);
   readonly #loads = new Map<string, Promise<ConversationIds | undefined>>();
 
   constructor(options: IdResolverOptions) {
@@ -124,7 +116,7 @@ export class IdResolver {
   /** Returns undefined if the conversation does not exist. Does not use the database. */
   async findConversation(conversationId: string): Promise<ConversationIds | undefined> {
     const cached = this.#conversations.get(conversationId);
-    if (cached && this.#options.clock.monotonicMs() < cached.expireMs) return cached.ids;
+    if (cached !== undefined) return cached;
     const shared = this.#loads.get(conversationId);
     // The conversation may have been created after the shared read began.
     if (shared !== undefined) return (await shared) ?? this.#loadConversation(conversationId);
@@ -174,11 +166,9 @@ export class IdResolver {
       key,
       founderUserIds,
       kind,
-      type: conversation.type || kind,
+      type: conversation.type,
     } as const;
-    const lifeMs = founderUserIds.length > 0 ? Infinity : INCOMPLETE_MS;
-    const expireMs = this.#options.clock.monotonicMs() + lifeMs;
-    this.#conversations.set(conversationId, { ids, expireMs });
+    this.#conversations.set(conversationId, ids);
     return ids;
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { SystemButtonPress } from '../../../api/routines/routine.ts';
 import { text, utf8 } from '../../../core/bytes.ts';
-import { ParleyError, ignoreReason } from '../../../core/errors.ts';
+import { ParleyError } from '../../../core/errors.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { ReportRow } from '../../accounts/identity/reports/pg-reports.ts';
@@ -62,11 +62,7 @@ export class ActionEvents {
       if (reporter?.externalId) await this.#record('report_created', action);
       return;
     }
-    // A leader that does not know the query has no application's conversations.
-    const found = await ids
-      .resolveConversations([conversationId])
-      .catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
-    const conversation = found?.get(conversationId);
+    const conversation = (await ids.resolveConversations([conversationId])).get(conversationId);
     if (conversation?.isApplicationOwned === true)
       await this.#record('report_created', { ...action, conversation });
   }

@@ -33,9 +33,8 @@ export interface TopicEvent {
 }
 
 export interface SourceEvent extends TopicEvent {
-  /** Its `type` is empty if the shard's leader runs an older version. */
   readonly conversation?: ConversationIds;
-  /** When the shard's leader flushed the event's entry. It is 0 if the leader runs an older version. */
+  /** When the shard's leader flushed the event's entry. */
   readonly flushTimeMs?: number;
 }
 

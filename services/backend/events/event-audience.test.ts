@@ -77,9 +77,6 @@ describe("an event's audience", () => {
     await assert.rejects(select(BUILT_IN, event), /outage/);
     database.isDown = false;
     assert.equal((await select(BUILT_IN, event)).length, 1);
-    const fromOlderLeader = { conversation: { ...GROUP, type: '', founderUserIds: [] } };
-    await assert.rejects(select(BUILT_IN, fromOlderLeader), /older version/);
-    assert.equal((await select('workspace', fromOlderLeader)).length, 1);
   });
 
   it("gets cached IDs during an outage, but not an erased user's ID after a minute", async () => {

@@ -1,6 +1,5 @@
 /** Selects the events that a reader may see, and adds the application's own IDs to them. */
 import { BUILT_IN, getApplicationOfId } from '../../../core/rules/application.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
@@ -59,14 +58,7 @@ export async function selectEvents(
 /** Decides as much as possible without a lookup. */
 function mayInclude(audience: Audience, event: SourceEvent): boolean {
   const application = getApplicationNumber(event);
-  if (application !== BUILT_IN) return audience(application);
-  if (audience('workspace')) return true;
-  if (!audience(BUILT_IN)) return false;
-  if (event.conversation?.type !== '') return true;
-  throw new ParleyError(
-    'SHARD_UNAVAILABLE',
-    "a shard's leader runs an older version, which does not report the application of an event: upgrade every node",
-  );
+  return audience(application) || (application === BUILT_IN && audience('workspace'));
 }
 
 function getApplicationNumber({ conversation, data }: SourceEvent): number {

@@ -23,8 +23,6 @@ interface GroupMonitorOptions {
   readonly getTopics: (application: ApplicationId, group: string) => GroupTopics;
   /** The topics as the operator's webhooks read them. */
   readonly topics: Topics;
-  /** Rejects until every node honors a seek. */
-  readonly requireSeeks: () => Promise<void>;
   readonly isReservedGroup: (group: string) => boolean;
   readonly lease: Pick<SharedPositions, 'prepare' | 'acquire' | 'renew'>;
   readonly clock: Clock;
@@ -108,14 +106,13 @@ export class GroupMonitor {
   readonly seekGroup: AdminHandlers['seekConsumerGroup'] = async ({ name, to }) => {
     if (to !== 'earliest' && to !== 'latest' && to !== 'retained')
       throw fieldError('to', 'to must be earliest, latest or retained');
-    const { tables, topics: own, requireSeeks } = this.#options;
+    const { tables, topics: own } = this.#options;
     const lost = (await tables.listLosses())
       .filter(({ isServerReader }) => isServerReader)
       .map(({ storedName }) => parseGroupName(storedName))
       .filter(({ group }) => group === name);
     if (lost.length === 0) {
       const { topics, topic, group } = await this.#find(name);
-      await requireSeeks();
       await topics.seek(topic, group, to);
       return {};
     }
@@ -124,7 +121,6 @@ export class GroupMonitor {
         'to',
         'webhooks and the Kafka export cannot be moved: seek to retained to accept their loss',
       );
-    await requireSeeks();
     for (const { topic, namespace, group } of lost)
       await own
         .withReader({ audience: () => false, ...(namespace && { namespace }) })

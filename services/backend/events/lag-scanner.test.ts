@@ -46,7 +46,6 @@ describe('the lag scanner', () => {
     assert.equal(await measure(1000, 800_000), 100_000);
     assert.equal(await measure(1000, 900_000), 1, 'not flushed yet');
     assert.equal(await measure(740_000, 800_000), 160_000);
-    assert.equal(await measure(740_000, 0), 160_000, 'an older leader');
   });
 
   it('reports the other shards while one is unavailable', async () => {

@@ -14,8 +14,6 @@ import { SCHEMA, type EventTables } from './event-tables.ts';
 interface MemberProgressOptions {
   readonly database: Database;
   readonly tables: Pick<EventTables, 'prepare'>;
-  /** Returns false while a commit can reach a node that would not record it as progress. */
-  readonly isSupported: () => Promise<boolean>;
 }
 
 const STREAMS = `${SCHEMA}.streams`;
@@ -44,8 +42,7 @@ export class MemberProgress {
   }
 
   /** Starts to track a stream, in place of the member's previous stream. A timeout of 0 selects the default. */
-  async open(group: string, member: string, timeoutMs: number): Promise<StreamPage | undefined> {
-    if (!(await this.#options.isSupported())) return undefined;
+  async open(group: string, member: string, timeoutMs: number): Promise<StreamPage> {
     const streamId = randomUUID();
     await this.#query(
       'stream_open',

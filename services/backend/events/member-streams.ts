@@ -13,7 +13,7 @@ export async function readMemberStream(
   progress: Pick<MemberProgress, 'open' | 'holdShare' | 'recordDelivery'>,
   group: string,
   { after = '', member = '', progressTimeoutMs = 0, isBlocked }: ReadOptions,
-  read: (stream: StreamPage | undefined) => Promise<TopicPage>,
+  read: (stream: StreamPage) => Promise<TopicPage>,
 ): Promise<TopicPage> {
   const { min, max } = PROGRESS_TIMEOUT_MS;
   if (progressTimeoutMs !== 0 && (progressTimeoutMs < min || progressTimeoutMs > max))
@@ -28,7 +28,6 @@ export async function readMemberStream(
   }
   stream ??= await progress.open(group, member, progressTimeoutMs);
   const { events, position } = await read(stream);
-  if (stream === undefined) return { events, position };
   if (events.length > 0) {
     stream = { ...stream, page: stream.page + 1 };
     await progress.recordDelivery(group, stream, events.length);

@@ -8,12 +8,7 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { LoggedAnswer, NoticeMember } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';
 import { DEFAULT_SETTINGS } from '../../push/account-settings.ts';
-import {
-  findListed,
-  ignoreOldBroker,
-  type FetchedMessage,
-  type NoticeFetcher,
-} from '../../push/notice-fetcher.ts';
+import { findListed, type FetchedMessage, type NoticeFetcher } from '../../push/notice-fetcher.ts';
 import { getRelevance, isUnread } from '../../push/relevance.ts';
 import type { SourceEvent } from './contract.ts';
 import { deriveEventId } from './event-id.ts';
@@ -55,7 +50,7 @@ export async function buildNotifications(
   for (const found of await notices.query(shard, questions)) {
     const own = wanted.get(found.conversation);
     if (own === undefined) continue;
-    const omitted = await notices.fetchOmitted(found, own.sequences).catch(ignoreOldBroker);
+    const omitted = await notices.fetchOmitted(found, own.sequences);
     for (const [i, sequence] of own.sequences.entries()) {
       const fetched = findListed(found, sequence) ?? omitted.get(sequence);
       const source = { conversation: own.conversation, flushTimeMs: own.flushTimesMs[i] ?? 0 };

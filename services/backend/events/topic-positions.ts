@@ -39,7 +39,7 @@ export function joinSeeks(list: string, seeks: number): string {
   return seeks === 0 ? list : `${list}=s${seeks}`;
 }
 
-/** Appends a place in a member's stream. Version 0.5.0 accepts the result, because its decoder stops at the `=`. */
+/** Appends a place in a member's stream. */
 export function joinPosition(list: string, { streamId, page }: StreamPage): string {
   return `${list}=${streamId}.${page}`;
 }

@@ -19,7 +19,6 @@ import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-tokens/service-scope.ts';
 import { LeaderPresenceBoard } from './leader-presence-board.ts';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
@@ -32,8 +31,6 @@ interface ServiceTopicsOptions extends ServiceOptions, Omit<ActionEventsOptions,
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
 }
 
-const LEVEL_CHECK_MS = 10_000;
-
 export class ServiceTopics implements TopicCalls {
   readonly #options: ServiceTopicsOptions;
   readonly #actions: ActionEvents;
@@ -41,7 +38,6 @@ export class ServiceTopics implements TopicCalls {
   readonly #recorder: StatusRecorder;
   readonly #monitor: GroupMonitor;
   readonly #reads = new Map<string, AbortController>();
-  readonly #supportsReadAhead: () => Promise<boolean>;
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
@@ -50,7 +46,6 @@ export class ServiceTopics implements TopicCalls {
     const tables = new EventTables(database);
     const lease = { database, isHelper: false };
     this.#options = options;
-    this.#supportsReadAhead = createLevelCheck(options, FEATURE_LEVEL.consumerSeeks);
     this.#actions = new ActionEvents({ ...options, tables });
     this.#groups = new ApplicationGroups({ database, tables, clock: REAL_CLOCK });
     const logs = new LogSource({
@@ -67,7 +62,6 @@ export class ServiceTopics implements TopicCalls {
     const progress = new MemberProgress({
       database,
       tables,
-      isSupported: createLevelCheck(options, FEATURE_LEVEL.consumerProgress),
     });
     this.topics = new Topics({
       progress,
@@ -92,7 +86,6 @@ export class ServiceTopics implements TopicCalls {
       tables,
       topics: this.topics,
       getTopics: (application, group) => this.#getTopics(application, group),
-      requireSeeks: () => broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.consumerSeeks),
       lease: new SharedPositions({
         ...lease,
         consumer: 'consumer lag',
@@ -151,14 +144,8 @@ export class ServiceTopics implements TopicCalls {
     this.#reads.set(readId, canceled);
     try {
       const topics = await this.#authorize(serviceToken, group);
-      // After its first assignment, a consumer depends on fields that a 0.6.0 node would reject.
-      const isAssigned =
-        options.readAhead !== undefined &&
-        (options.readAhead.shardCount > 0 || (await this.#supportsReadAhead()));
-      const readAhead = isAssigned ? options.readAhead : undefined;
       return await topics.read(topic, group, waitMs, {
         ...options,
-        readAhead,
         signal: canceled.signal,
       });
     } finally {
@@ -207,25 +194,4 @@ export class ServiceTopics implements TopicCalls {
       (owner === 'workspace' && applications.get(BUILT_IN)?.isConfined === false);
     return this.topics.withReader(isReservedGroup(group) ? { audience, namespace } : { audience });
   }
-}
-
-/** Returns a cached check of whether every node supports the feature level. */
-function createLevelCheck(
-  { broker, clock }: Pick<ServiceOptions, 'broker' | 'clock'>,
-  level: number,
-): () => Promise<boolean> {
-  let isReached = Promise.resolve(false);
-  let dueMs = -Infinity;
-  return () => {
-    if (clock.monotonicMs() < dueMs) return isReached;
-    dueMs = Infinity;
-    isReached = broker.requireLevel(getSettingsKey(0), level).then(
-      () => true,
-      () => {
-        dueMs = clock.monotonicMs() + LEVEL_CHECK_MS;
-        return false;
-      },
-    );
-    return isReached;
-  };
 }

@@ -143,15 +143,10 @@ export class BrokerAccess implements BackendAccess {
     const { isConfined } = application;
     const reached = this.#reached.get(conversationId);
     if (reached?.id === id && reached.isConfined === isConfined) return reached.key;
-    const details = await this.#options.access
-      .find(parseId('cnv', conversationId, 'conversationId'), application)
-      .catch((thrown: unknown) => {
-        // A store that is too old for the query has neither keys nor named applications.
-        if (!isConfined && toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED')
-          return 'old' as const;
-        throw thrown;
-      });
-    if (details === 'old') return '';
+    const details = await this.#options.access.find(
+      parseId('cnv', conversationId, 'conversationId'),
+      application,
+    );
     // The text is the broker's.
     if (details === undefined)
       throw new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');

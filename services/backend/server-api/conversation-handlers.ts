@@ -107,13 +107,8 @@ export function createLifecycleHandlers({
   const kind = COMMAND_KIND.setLifecycle;
   return {
     async closeConversation(request, call) {
-      const { raw, application, ifVersion, details } = await access.openForChange(request, call);
-      // The older command closes only groups, but also works during an upgrade.
-      const isGroup = details.conversation?.kind === 'group';
-      const change = isGroup
-        ? { kind: COMMAND_KIND.closeConversation }
-        : ({ kind, state: 'closed' } as const);
-      await store.change(raw, { ...change, ifVersion }, application);
+      const { raw, application, ifVersion } = await access.openForChange(request, call);
+      await store.change(raw, { kind, state: 'closed', ifVersion }, application);
       return readConversation(store, raw);
     },
     async reopenConversation(request, call) {

@@ -31,8 +31,7 @@ export function toServerConversation({
     key: formatConversation({ key, conversationId }),
     conversationId,
     kind,
-    // A leader that runs an older version returns no type.
-    type: conversation.type || kind,
+    type: conversation.type,
     custom: conversation.custom,
     lockedProperties: conversation.lockedProperties,
     memberCount: conversation.memberCount,

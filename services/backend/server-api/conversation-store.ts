@@ -1,12 +1,6 @@
 /** Extends the broker client for backends and moderators: the system's changes, work budgets and their error texts. */
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
-import {
-  COMMAND_KIND,
-  NO_ID,
-  type CloseConversationCommand,
-  type SystemCommand,
-} from '../../../core/commands/command.ts';
+import { COMMAND_KIND, NO_ID, type SystemCommand } from '../../../core/commands/command.ts';
 import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { setOriginTime } from '../../../core/commands/origin-time.ts';
@@ -23,7 +17,7 @@ import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 type ChangeListener = (conversation: Uint8Array) => void;
 type WithoutHeader<C> = C extends unknown ? Omit<C, 'timeMs' | 'key' | 'caller'> : never;
-type Change = WithoutHeader<SystemCommand | CloseConversationCommand> & {
+type Change = WithoutHeader<SystemCommand> & {
   /** Backdates the change. The command stores it in place of `ifVersion`. */
   readonly originTimeMs?: number | undefined;
 };
@@ -39,8 +33,6 @@ const WORD_BYTE_COST = 8;
 
 export class ConversationStore extends BrokerClient {
   readonly #onChange: ChangeListener | undefined;
-  /** A shard's feature level never decreases. */
-  readonly #shardLevels = new Map<number, number>();
 
   constructor(stores: Stores, onChange?: ChangeListener) {
     super(stores, { explainError, chargeResponse: chargeRequest });
@@ -64,7 +56,6 @@ export class ConversationStore extends BrokerClient {
     change: Change,
     application: ApplicationId = BUILT_IN,
   ): Promise<Commit> {
-    await this.requireUpgrade(key, getRequiredLevel(change, application));
     const caller = getSystemUser(application);
     const command = encodeCommand({ ...change, timeMs: 0, key, caller });
     if (change.originTimeMs !== undefined) setOriginTime(command, change.originTimeMs);
@@ -80,17 +71,6 @@ export class ConversationStore extends BrokerClient {
     for (let isErased = false; !isErased;)
       isErased = (await this.propose(encodeCommand({ ...step, timeMs: 0, key, caller: NO_ID })))
         .replayed;
-  }
-
-  /** Rejects with FEATURE_DISABLED until every replica of the conversation supports the feature level. */
-  async requireUpgrade(
-    conversation: Uint8Array,
-    level: number = FEATURE_LEVEL.hardening,
-  ): Promise<void> {
-    const shard = this.getShard(conversation);
-    if ((this.#shardLevels.get(shard) ?? 0) >= level) return;
-    await this.requireLevel(conversation, level);
-    this.#shardLevels.set(shard, level);
   }
 
   async listUnread(user: Uint8Array): Promise<Plain<link.UnreadConversation>[]> {
@@ -112,16 +92,6 @@ function chargeRequest(cost: number): void {
   getWorkContext().charge?.(REQUEST_COST + cost);
 }
 
-function getRequiredLevel(change: Change, application: ApplicationId): number {
-  const isExtended =
-    change.originTimeMs !== undefined ||
-    change.kind === COMMAND_KIND.createDirect ||
-    change.kind === COMMAND_KIND.setLifecycle ||
-    (change.kind === COMMAND_KIND.upsertGroup && change.extension !== undefined);
-  if (isExtended || application !== BUILT_IN) return FEATURE_LEVEL.applications;
-  return (change.ifVersion ?? 0) === 0 ? FEATURE_LEVEL.hardening : FEATURE_LEVEL.systemConditions;
-}
-
 export function unknownConversationError(): ParleyError {
   return new ParleyError(
     'CONVERSATION_UNKNOWN',
@@ -131,9 +101,5 @@ export function unknownConversationError(): ParleyError {
 
 function explainError(error: ParleyError): ParleyError {
   if (error.reason === 'VERSION_CONFLICT') return versionConflictError('conversation');
-  if (error.reason === 'CONVERSATION_UNKNOWN') return unknownConversationError();
-  // A leader that runs an older version does not know the query.
-  return error.reason === 'PROTOCOL_UNSUPPORTED'
-    ? new ParleyError('FEATURE_DISABLED', 'the server upgrade has not finished: upgrade every node')
-    : error;
+  return error.reason === 'CONVERSATION_UNKNOWN' ? unknownConversationError() : error;
 }

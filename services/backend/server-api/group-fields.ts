@@ -70,7 +70,7 @@ export function parseGroupFields(request: Request, context: Features): GroupFiel
   };
 }
 
-/** Returns undefined if the request sets none of these fields, so that it also works during an upgrade. */
+/** Returns undefined if the request sets none of these fields. */
 function parseExtension(request: Request, context: Features): GroupFields['extension'] {
   const { type, customPatch, pictureMediaId, keepMs, encryption } = request;
   if (type !== '' && !CONVERSATION_TYPE_PATTERN.test(type))

@@ -78,7 +78,6 @@ export class MessageSender {
     const caller = resolveCaller(senderId, ['import']);
     const clientMessageId = deriveRequestId(senderId, idempotencyKey);
     const send = prepareSend({ ...NO_OUTBOX, to, clientMessageId, body }, caller, context);
-    if (sender === undefined || send.isImported) await store.requireUpgrade(send.conversation);
     if (sender === undefined && body.delete !== undefined) {
       const target = await findMessage(store, send.conversation, send.changes);
       if (target?.senderUserId !== SYSTEM_USER_ID)
@@ -123,12 +122,11 @@ export class MessageSender {
     sequence: number,
     application: ApplicationId,
   ): Promise<void> {
-    const { store, context } = this.#options;
+    const { context } = this.#options;
     const body = getCodec(ContentSchema).fromJson({ delete: { target: { sequence } } });
     const request = { ...NO_OUTBOX, to: encodeId('cnv', conversation), clientMessageId: '', body };
     const caller = resolveCaller(encodeId('usr', getSystemUser(application)), []);
     const send = prepareSend(request, caller, { ...context, features: FEATURES });
-    await store.requireUpgrade(conversation);
     await this.#commit(send, {});
   }
 

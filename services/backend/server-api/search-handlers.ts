@@ -8,7 +8,6 @@ import { searchWithin } from '../../../api/search/search-calls.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
 import { BUILT_IN, getApplication } from '../../../core/rules/application.ts';
 import { sameBytes } from '../../../core/bytes.ts';
-import { NO_ID } from '../../../core/commands/command.ts';
 import { retryError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import { getSystemUser } from '../../../core/rules/system-user.ts';
@@ -70,8 +69,7 @@ async function searchMessages(
   };
   const scope = await findScope(deps, { named, member }, call);
   const { id } = call.application;
-  // An older leader does not let the built-in application's system user read.
-  const reader = member ?? (id === BUILT_IN ? NO_ID : getSystemUser(id));
+  const reader = member ?? getSystemUser(id);
   const directory = { open: joinIds(scope.conversations), epoch: scope.epoch };
   const { response } = await runRoutine(
     searchWithin(

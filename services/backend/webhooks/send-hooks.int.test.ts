@@ -88,10 +88,10 @@ describe('SendHooks', () => {
     assert.equal(await moderate(BUILT_IN, { webhookPrivate: 'off' }), 'refuse');
   });
 
-  it("still calls the server's hook with an old store and without a database", async () => {
+  it("still calls the server's hook without a database", async () => {
     const ids = {
       resolveUsers: () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'down')),
-      findConversation: () => Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', 'old')),
+      findConversation: async () => undefined,
     };
     assert.equal(await moderate(BUILT_IN, {}, ids), 'refuse');
     assert.equal(await moderate(SHOP, {}, ids), 'later');

@@ -15,7 +15,8 @@ import { SendHooks } from './send-hooks.ts';
 const createUserId = (): string => encodeId('usr', newApplicationUser(BUILT_IN, 1));
 
 /** The conversation belongs to the workspace, so a message is allowed without a request once its lookups succeed. */
-function setUp(founderUserIds = [createUserId()]) {
+function setUp() {
+  const founderUserIds = [createUserId()];
   const time = new VirtualTime();
   const [customer, conversationId] = [
     createUserId(),
@@ -97,13 +98,10 @@ describe("a send hook's lookups", () => {
     assert.equal(await moderate(), 'allow');
   });
 
-  it("share one read, and briefly cache an older leader's response", async () => {
-    const { time, state, moderate } = setUp([]);
+  it('share one read', async () => {
+    const { state, moderate } = setUp();
     await Promise.all([moderate(), moderate()]);
     await moderate();
     assert.equal(state.reads, 1);
-    await time.advance(5_000);
-    await moderate();
-    assert.equal(state.reads, 2);
   });
 });

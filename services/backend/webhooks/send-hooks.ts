@@ -8,7 +8,6 @@ import {
 import { BoundedMap } from '../../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { isApplicationOwned } from '../../../core/rules/conversation-owner.ts';
-import { toParleyError } from '../../../core/errors.ts';
 import {
   counter,
   gauge,
@@ -138,17 +137,10 @@ export class SendHooks implements Metered {
   }: ModeratedMessage): Promise<ConversationIds | undefined> {
     if (conversationId === '') return undefined;
     const { ids, applications } = this.#options;
-    try {
-      const found = await ids.findConversation(conversationId);
-      if (found === undefined || found.application === getApplicationOfId(senderUserId))
-        return found;
-      const staff: readonly string[] = applications.get(found.application)?.staff ?? [];
-      return staff.includes(senderUserId) ? found : undefined;
-    } catch (thrown) {
-      // A store that is too old for the query has no named applications.
-      if (toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED') return undefined;
-      throw thrown;
-    }
+    const found = await ids.findConversation(conversationId);
+    if (found === undefined || found.application === getApplicationOfId(senderUserId)) return found;
+    const staff: readonly string[] = applications.get(found.application)?.staff ?? [];
+    return staff.includes(senderUserId) ? found : undefined;
   }
 
   /** Sets `application` unless the content belongs to the workspace. */

@@ -1,6 +1,6 @@
 /**
- * Encrypts webhook URLs at rest, because they often contain a secret. Version 0.6.0 reads only the `url` column, so a URL
- * stays there until the upgrade is finished.
+ * Encrypts webhook URLs at rest, because they often contain a secret. Versions up to 0.6.0 stored them as plaintext in
+ * `url`.
  */
 import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';

@@ -50,7 +50,7 @@ export const MIGRATIONS: readonly Migration[] = [
   {
     number: 3,
     name: 'applications',
-    // An application's webhook leaves `topics` empty, because an older node would send it everyone's events.
+    // An application's webhook leaves `topics` empty, which only the operator's webhooks use.
     sql: `
       alter table ${SCHEMA}.webhooks add column application integer, add column application_topics varchar(50)[];
       create index webhooks_application on ${SCHEMA}.webhooks (application);`,

@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ApplicationId } from '../../../core/rules/application.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { truncate } from '../../../core/portable/text/text-cleanup.ts';
 import type { LostPeriod, TopicEvent } from '../events/contract.ts';
@@ -41,7 +40,6 @@ import { encryptStoredUrls, readUrl, toEncryptedUrlColumns } from './url-encrypt
 import { buildBody } from './webhook-client.ts';
 import { CREATOR_COLUMNS, SUSPENSION_REASON } from './webhook-creators.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
-import { splitCredentials } from '../../../platform/outbound/url-credentials.ts';
 
 /** A delivery as shown to an operator. */
 export interface ListedDelivery {
@@ -85,18 +83,10 @@ export class WebhookTables implements WebhookLedger {
   readonly #database: Database;
   readonly #keyWrap: KeyWrap;
   readonly #redactor: DeliveryRedactor;
-  readonly #areNodesUpgraded: () => Promise<boolean>;
   readonly #findCreator: FindCreator;
 
-  /** `areNodesUpgraded` returns whether every node can read encrypted URLs. */
-  constructor(
-    database: Database,
-    keyWrap: KeyWrap,
-    areNodesUpgraded: () => Promise<boolean>,
-    findCreator: FindCreator,
-  ) {
+  constructor(database: Database, keyWrap: KeyWrap, findCreator: FindCreator) {
     this.#findCreator = findCreator;
-    this.#areNodesUpgraded = areNodesUpgraded;
     this.#database = database;
     this.#keyWrap = keyWrap;
     this.#redactor = new DeliveryRedactor(database, (key) => this.#createCipher(key));
@@ -164,15 +154,7 @@ export class WebhookTables implements WebhookLedger {
         select count(*) from ${SCHEMA}.webhooks where application is not distinct from $9 and not is_removed)
       returning 1`;
     const bodyKey = this.#wrap(randomBytes(32));
-    const canEncrypt = await this.#canEncryptUrls();
-    if (!canEncrypt && splitCredentials(url).headers.authorization !== undefined)
-      throw new ParleyError(
-        'FEATURE_DISABLED',
-        'a password in the URL cannot be encrypted yet: finish the upgrade, and start every node',
-      );
-    const urlColumns = canEncrypt
-      ? toEncryptedUrlColumns(this.#createCipher(bodyKey), url)
-      : [url, null];
+    const urlColumns = toEncryptedUrlColumns(this.#createCipher(bodyKey), url);
     const values = [
       ...[toUuid('whk', id), ...urlColumns, new Date(createTimeMs)],
       ...[this.#wrap(secret), bodyKey],
@@ -185,16 +167,8 @@ export class WebhookTables implements WebhookLedger {
     });
   }
 
-  /** Returns undefined if the URLs must stay readable by an older version. */
-  async encryptUrls(signal: AbortSignal): Promise<EncryptionOutcome | undefined> {
-    if (!(await this.#canEncryptUrls())) return undefined;
+  encryptUrls(signal: AbortSignal): Promise<EncryptionOutcome> {
     return encryptStoredUrls(this.#database, (key) => this.#createCipher(key), signal);
-  }
-
-  /** An encrypted URL proves that the upgrade has finished, even while a node is unreachable. */
-  async #canEncryptUrls(): Promise<boolean> {
-    const text = `select from ${SCHEMA}.webhooks where encrypted_url is not null limit 1`;
-    return (await this.#read('has_encrypted', text, [])).length > 0 || this.#areNodesUpgraded();
   }
 
   async markApplicationRemoved(application: ApplicationId): Promise<void> {
@@ -447,7 +421,7 @@ export class WebhookTables implements WebhookLedger {
         created_at, failing_since, paused_at, pause_reason, is_removed, former_until > now() as has_former, ${CREATOR_COLUMNS}
       from ${SCHEMA}.webhooks where ${condition} order by webhook_id`;
     let rows = await this.#read(name, text, values);
-    // An older node or a restore can add a webhook without a creator at any time, so this is not a one-time backfill.
+    // A restore of an old backup can add a webhook without a creator, so this is not a one-time backfill.
     const unattributed = rows.filter((row) => row['is_unattributed'] === true);
     for (const row of unattributed) await this.#attribute(this.#toWebhook(row));
     if (unattributed.length > 0) rows = await this.#read(name, text, values);

@@ -1,6 +1,5 @@
 /** A node's webhook service (services/backend/webhooks). Handles the node's share of deliveries and provides the operator API. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';
@@ -33,12 +32,10 @@ interface WebhooksOptions extends ServiceOptions {
   readonly keyWrap: KeyWrap;
   readonly accounts: { requireOpen(): TokenStores };
   readonly applications: ApplicationDirectory;
-  readonly nodes: { haveAllReached(level: number): Promise<boolean> };
   readonly services: { readonly events: { readonly topics: Topics } };
 }
 
 const STOP_MS = 1_000;
-const UPGRADE_POLL_MS = 5_000;
 
 export class Webhooks {
   readonly #applications: ApplicationDirectory;
@@ -55,11 +52,8 @@ export class Webhooks {
     const { topics } = options.services.events;
     const allowsPrivate = config.webhookPrivate === 'on';
     const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
-    this.#tables = new WebhookTables(
-      database,
-      keyWrap,
-      () => options.nodes.haveAllReached(FEATURE_LEVEL.encryptedWebhookUrls),
-      (webhook) => findWebhookCreator(options.accounts.requireOpen(), webhook),
+    this.#tables = new WebhookTables(database, keyWrap, (webhook) =>
+      findWebhookCreator(options.accounts.requireOpen(), webhook),
     );
     this.#encryption = this.#createEncryptionJob(options);
     this.#prepare = options.prepare;
@@ -186,7 +180,7 @@ export class Webhooks {
           log.warn(
             `webhook URLs are now encrypted; to remove the old values from free space, run \`vacuum full ${SCHEMA}.webhooks\` in the accounts database`,
           );
-        return outcome === undefined ? UPGRADE_POLL_MS : whenPlaintext;
+        return whenPlaintext;
       },
     });
   }

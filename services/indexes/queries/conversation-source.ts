@@ -1,7 +1,7 @@
 /** Reads the applications' conversations from the broker. */
 import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
-import { ParleyError, ignoreReason } from '../../../core/errors.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
@@ -83,11 +83,6 @@ export class ConversationSource {
   }
 
   async #findBuiltInFounders(batch: readonly Loaded[]): Promise<ReadonlySet<string>> {
-    if (batch.some(({ details }) => details?.key === '' && details.founderUserIds.length === 0))
-      throw new ParleyError(
-        'SHARD_UNAVAILABLE',
-        "a shard's leader runs an older version, which does not report the application of a conversation: upgrade every node",
-      );
     const founders = batch.flatMap(({ details }) =>
       details?.application === BUILT_IN && details.key === '' ? details.founderUserIds : [],
     );
@@ -105,8 +100,7 @@ export function isReminderGroup({ key }: Details): boolean {
 
 export function toEntry(id: Uint8Array, { application, conversation }: Details): ConversationEntry {
   invariant(conversation !== undefined, 'queries.details-have-conversation');
-  const { epoch, head, etag, createTimeMs, updateTimeMs, type, kind, closed, custom } =
-    conversation;
+  const { epoch, head, etag, createTimeMs, updateTimeMs, type, closed, custom } = conversation;
   return {
     conversation: id,
     application,
@@ -114,7 +108,6 @@ export function toEntry(id: Uint8Array, { application, conversation }: Details):
     revision: head + Number(etag),
     createTimeMs,
     activeTimeMs: updateTimeMs,
-    // A leader that runs an older version returns no type.
-    terms: listConversationTerms({ type: type || kind, closed, custom }),
+    terms: listConversationTerms({ type, closed, custom }),
   };
 }

@@ -26,8 +26,6 @@ interface IndexUpgradeOptions {
   readonly shards: ShardCount;
   /** The shards that this worker indexes. */
   readonly getOwnedShards: () => readonly number[];
-  /** Resolves to true once nodes running an older version can no longer be part of the cluster. */
-  readonly areNodesUpgraded: () => Promise<boolean>;
   /** Throttles the backfill after each step, in the same way as the indexer. */
   readonly throttle: (workedMs: number) => Promise<void>;
   readonly clock: Clock;
@@ -38,7 +36,7 @@ const CONVERSATIONS_AT_ONCE = 16;
 const BLOCKS_AT_ONCE = 3;
 /** New messages wait at most this long to be indexed, plus the time for one step and its throttle delay. */
 const TURN_MS = 300;
-/** The poll interval while only other workers have work left, or while the upgrade is on hold. */
+/** The poll interval while only other workers have work left. */
 const POLL_MS = 2_000;
 
 export class IndexUpgrade {
@@ -68,8 +66,7 @@ export class IndexUpgrade {
 
   /** Runs the upgrade for a short time. Returns true if this worker has more work to do immediately. */
   async advance(): Promise<boolean> {
-    const { tables, legacy, shards, getOwnedShards, areNodesUpgraded, throttle, clock } =
-      this.#options;
+    const { tables, legacy, shards, getOwnedShards, throttle, clock } = this.#options;
     const beganMs = clock.monotonicMs();
     if (this.#isFinished || beganMs < this.#pollAtMs) return false;
     for (;;) {
@@ -90,7 +87,7 @@ export class IndexUpgrade {
       if (clock.monotonicMs() - beganMs >= TURN_MS) return true;
     }
     this.#pollAtMs = clock.monotonicMs() + POLL_MS;
-    if ((await legacy.isNeeded()) || !(await areNodesUpgraded())) return false;
+    if (await legacy.isNeeded()) return false;
     if (!(await legacy.isEmpty())) await legacy.clear();
     this.#isFinished = true;
     return false;

@@ -1,8 +1,6 @@
 /** Runs the indexer for this node's share of the shards of one index. */
-import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
@@ -13,7 +11,6 @@ import type { BackgroundThrottle } from './background-throttle.ts';
 import { type IndexStore, SEARCH_JOB } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import type { PartBuilder } from './part-builder.ts';
-import type { TailSupport } from './tail-support.ts';
 import type { TokenHashes } from './token-hashes.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
@@ -27,7 +24,6 @@ export interface IndexDependencies {
   readonly shards: ShardCount;
   readonly hashes: TokenHashes;
   readonly throttle: BackgroundThrottle;
-  readonly tailSupport: TailSupport;
   readonly log: Logger;
 }
 
@@ -53,7 +49,8 @@ export class IndexWorker {
   /** Starts indexing on construction. */
   constructor(options: IndexWorkerOptions) {
     const { store, builder, log } = options;
-    const journal = createJournal(options);
+    // The indexer reads the log only for changes that come with heads.
+    const journal = { ...options.broker.journal, readChanges: options.broker.search.readChanges };
     this.#options = options;
     this.#positions = options.positions;
     this.#indexer = new SearchIndexer({
@@ -157,19 +154,4 @@ export class IndexWorker {
     this.#isRebalancing = false;
     throw new LeaseLostError("this worker's shard assignment is changing");
   }
-}
-
-/** The indexer reads the log only for changes that come with heads. */
-function createJournal({ broker, tailSupport }: IndexDependencies): BrokerJournal {
-  const { journal, search } = broker;
-  return {
-    ...journal,
-    readChanges: (shard, after) =>
-      (tailSupport.isConfirmed() ? search : journal)
-        .readChanges(shard, after)
-        .catch((thrown: unknown) => {
-          if (toParleyError(thrown).reason !== 'UNKNOWN_FIELD') throw thrown;
-          return journal.readChanges(shard, after);
-        }),
-  };
 }

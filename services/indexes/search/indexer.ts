@@ -378,7 +378,7 @@ function toPage({ target, messages, through }: Append): FetchedPage {
   return { conversation, head, before, answer };
 }
 
-/** Heads are missing during a scan, in a very long journal page, and while a node runs an older version. */
+/** Heads are missing during a scan and in a very long journal page. */
 function hasHeads({ heads, conversations }: ShardChanges): boolean {
   return heads?.length === conversations.length;
 }

@@ -1,7 +1,6 @@
 /**
  * Reads the index written by 0.2.0, for the rows that have not been backfilled yet. That index stores hashes of word
- * prefixes. Older nodes keep writing and reading it until the upgrade is finished, so this version does not modify it
- * before then.
+ * prefixes.
  */
 import { foldText } from '../../../core/portable/search/name-search.ts';
 import type { Database } from '../../../platform/database/database.ts';
@@ -85,7 +84,7 @@ export class LegacyIndex {
     return rows.length === 0;
   }
 
-  /** Frees the disk space. Call this only once older nodes can no longer run. */
+  /** Frees the disk space. */
   async clear(): Promise<void> {
     const text = `truncate ${SCHEMA}.conversations, ${SCHEMA}.parts`;
     await this.#database.query({ name: 'search_legacy_clear', text }, []);

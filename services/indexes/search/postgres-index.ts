@@ -1,6 +1,4 @@
 /** The default search index, in the accounts database. */
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { ID_BYTES } from '../../../core/ids.ts';
 import { countShards } from '../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
@@ -11,9 +9,8 @@ import { IndexWorker, type IndexDependencies } from './index-worker.ts';
 import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
-import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
-/** Nodes running 0.2.0 maintain the legacy index as the consumer `search`, and divide all shards among themselves. */
+/** The positions of the consumer `search` belong to the legacy index of 0.2.0. */
 const CONSUMER = 'search-filters';
 
 export class PostgresIndex implements SearchIndex {
@@ -40,7 +37,6 @@ export class PostgresIndex implements SearchIndex {
       tables: this.#tables,
       legacy: this.#legacy,
       getOwnedShards: () => this.#worker?.shards ?? [],
-      areNodesUpgraded: () => areNodesUpgraded(broker),
       throttle: async (workedMs) => this.#worker?.pause(workedMs),
       clock: REAL_CLOCK,
     });
@@ -104,23 +100,12 @@ export class PostgresIndex implements SearchIndex {
     return (await this.#worker?.isCaughtUp()) === true;
   }
 
-  async isInUse(): Promise<boolean> {
-    return (
-      (await this.#positions.hasLiveWorkers()) ||
-      !(await areNodesUpgraded(this.#dependencies.broker))
-    );
+  isInUse(): Promise<boolean> {
+    return this.#positions.hasLiveWorkers();
   }
 
   async remove(): Promise<void> {
     await this.#legacy.clear();
     await this.rebuild();
   }
-}
-
-/** The first shard reaches this level only after every node has finished the upgrade. */
-function areNodesUpgraded(broker: BrokerClient): Promise<boolean> {
-  return broker.requireLevel(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
-    () => true,
-    () => false,
-  );
 }

@@ -1,4 +1,4 @@
-/** The schema of the search index. Migrations 1 and 2 create the legacy index, which older nodes still use. */
+/** The schema of the search index. Migrations 1 and 2 create the legacy index, which holds the data of 0.2.0 until it is converted. */
 import type { Migration } from '../../../platform/database/migrate.ts';
 
 export const SCHEMA = 'parley_search';

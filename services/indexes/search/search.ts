@@ -14,7 +14,6 @@ import { OpenSearchIndex } from './opensearch/opensearch-index.ts';
 import { parseSearchUrl } from '../../../platform/outbound/search-url.ts';
 import { PostgresIndex } from './postgres-index.ts';
 import { TailFinder } from './tail-finder.ts';
-import { TailSupport } from './tail-support.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { readMachineResources } from '../../../platform/system/machine-resources.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
@@ -28,7 +27,6 @@ interface SearchOptions extends ServiceOptions {
 export class Search implements SearchPort {
   readonly #throttle: BackgroundThrottle;
   readonly #broker: BrokerClient['search'];
-  readonly #tailSupport: TailSupport;
   /** The configured index. */
   readonly #index: SearchIndex;
   readonly #external: OpenSearchIndex | undefined;
@@ -53,7 +51,6 @@ export class Search implements SearchPort {
     } = options;
     this.#prepare = options.prepare;
     this.#broker = broker.search;
-    this.#tailSupport = new TailSupport(broker);
     const { cores } = readMachineResources();
     this.#throttle = new BackgroundThrottle({
       getRowCount,
@@ -70,7 +67,6 @@ export class Search implements SearchPort {
         new SharedPositions({ database, consumer, worker, isHelper, isCutOff, shards }),
       hashes: new TokenHashes(new Uint8Array(key)),
       throttle: this.#throttle,
-      tailSupport: this.#tailSupport,
     };
     const [external, previous] = [config.searchUrl, config.searchPreviousUrl].map((url) =>
       url.isEmpty() ? undefined : new OpenSearchIndex(parseSearchUrl(url.reveal()), dependencies),
@@ -104,8 +100,7 @@ export class Search implements SearchPort {
   async findParts(wanted: IndexQuery): Promise<Candidates> {
     await this.#prepare();
     const index = (await this.#switch?.getServingIndex()) ?? this.#index;
-    if (wanted.tailFor === undefined || (await this.#tailSupport.isMissing()))
-      return { parts: await index.find(wanted) };
+    if (wanted.tailFor === undefined) return { parts: await index.find(wanted) };
     const sources = {
       broker: this.#broker,
       coverage: await index.getCoverage(),

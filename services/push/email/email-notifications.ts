@@ -1,7 +1,5 @@
 /** Runs the scanner and the sender while email notifications are on, and handles unsubscribe links. */
 import type { UserGateways } from '../../../api/store-client/user-gateways.ts';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { NO_ID } from '../../../core/commands/command.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';
 import { DAY } from '../../../core/units.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
@@ -96,7 +94,6 @@ export class EmailNotifications implements UnsubscribeCalls, EmailStatusLookup {
 
   async #startWorkers(startup: Job): Promise<void> {
     const { config, database, broker, shards, probe, clock, timers, log } = this.#options;
-    await broker.requireLevel(NO_ID, FEATURE_LEVEL.emailNotifications);
     await this.#loadKey();
     const mailer = await loadMailer(config, log);
     if (mailer === undefined || startup.isStopped) return;

@@ -42,11 +42,12 @@ export async function fetchSection(
     .query('Conversations.Get', raw, { conversationId }, rawUser)
     .catch(ignoreReason('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'));
   if (view?.me === undefined) return undefined;
-  // The notices of a 0.5.0 broker do not list hidden messages.
-  const { hidden } = view.me;
-  const questions = sequences
-    .filter((sequence) => !hidden.includes(sequence))
-    .map((through) => ({ conversation: raw, after: through - 1, through, sinceIndex: 0 }));
+  const questions = sequences.map((through) => ({
+    conversation: raw,
+    after: through - 1,
+    through,
+    sinceIndex: 0,
+  }));
   const found = await notices.query(broker.getShard(raw), questions, rawUser);
   // In another epoch, the sequence numbers may belong to other messages.
   if (found[0]?.epoch !== epoch) return undefined;

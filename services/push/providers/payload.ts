@@ -16,7 +16,6 @@ export function encodePayload(message: PushMessage, isBrowser = false): string {
     ...(badge === undefined ? {} : { badge }),
     ...(titleCount === undefined || titleCount === badge ? {} : { titleCount }),
     ...(message.extraCount ? { extraCount: message.extraCount } : {}),
-    ...(message.isUncounted ? { uncounted: 1 } : {}),
     ...(title === '' ? {} : { title }),
     ...(body === '' ? {} : { body }),
     ...(isQuiet ? { quiet: true } : {}),

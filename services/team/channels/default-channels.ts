@@ -1,5 +1,4 @@
 /** Lets server admins choose the default channels, and adds each new user to them once. */
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { encodeCommand } from '../../../core/commands/command-codec.ts';
@@ -103,7 +102,6 @@ export class DefaultChannels implements WorkspaceService {
     const key = parseId('cnv', conversationId, 'conversationId');
     if (!(await isServerAdmin(database, caller.userId)))
       throw new ParleyError('ROLE_REQUIRED', 'only server admins can choose default channels');
-    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const defaults = isDefault ? await this.#listDefaults() : [];
     if (defaults.length >= DEFAULTS_MAX && !defaults.includes(conversationId))
       throw new ParleyError(
@@ -111,7 +109,7 @@ export class DefaultChannels implements WorkspaceService {
         `a server can have at most ${DEFAULTS_MAX} default channels: remove one first`,
       );
     const header = { timeMs: 0, key, caller: NO_ID, ifVersion: 0 };
-    await this.#options.broker.propose(
+    await broker.propose(
       encodeCommand({
         kind: COMMAND_KIND.updateConversation,
         ...header,
@@ -132,12 +130,10 @@ export class DefaultChannels implements WorkspaceService {
       const skipped = users.filter((userId) => !done.includes(userId));
       if (skipped.length === 0) return;
       await markSkipped(database, conversationId, skipped);
-      // Operators' alerts can match the wording of 0.5.0 or of 0.4.0.
-      for (const state of ['full, quarantined or unavailable', 'full or quarantined'])
-        log.warn(
-          `a default channel is ${state}, so new users will join it later: run parley doctor`,
-          { conversationId, users: skipped.length },
-        );
+      log.warn(
+        'a default channel is full, quarantined or unavailable, so new users will join it later: run parley doctor',
+        { conversationId, users: skipped.length },
+      );
     });
     const marked = await database.query(MARK_JOINED, [
       users.map((userId) => toUuid('usr', userId)),

@@ -154,10 +154,10 @@ export function isTemporary({ reason }: ParleyError): boolean {
   );
 }
 
-/** Throws the error again if a retry can succeed. FEATURE_DISABLED lasts only until every replica is upgraded. */
+/** Throws the error again if a retry can succeed. */
 function toPermanentError(thrown: unknown): ParleyError {
   const error = toParleyError(thrown);
-  if (isTemporary(error) || error.reason === 'FEATURE_DISABLED') throw error;
+  if (isTemporary(error)) throw error;
   return error;
 }
 

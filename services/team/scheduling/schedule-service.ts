@@ -7,8 +7,6 @@ import type { Caller } from '../../../api/methods/caller.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
 import { retainMedia } from '../../../api/media/media-calls.ts';
-import { hasThumbnails } from '../../../api/messages/thumbnails.ts';
-import { LEVEL, requireFeatureLevel } from '../../../api/routines/feature-level.ts';
 import { readMessageAt } from '../../../api/routines/read-message.ts';
 import {
   findUnknownUsers,
@@ -156,8 +154,6 @@ export class ScheduleService implements WorkspaceService {
     };
     const send = prepareSend({ ...request, to: getAddress(target) }, caller, this.#deps.context);
     yield* checkWritable(send, target.dueTimeMs);
-    // An older worker cannot read a stored message that has a thumbnail.
-    if (hasThumbnails(message)) yield* requireFeatureLevel(key, caller, LEVEL.thumbnails);
     for (const earlier of [message.threadRoot, message.replyTo])
       if (earlier > 0 && (yield* readMessageAt(key, earlier, caller)) === undefined)
         throw new ParleyError('MESSAGE_UNKNOWN', 'the message that you reply to was not found');

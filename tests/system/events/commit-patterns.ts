@@ -57,7 +57,7 @@ export function describeCommitPatterns(getFixture: () => ApplicationsFixture): v
 /** Returns queries about member a's state afterward. */
 async function replay(database: Database, script: string) {
   const tables = new EventTables(database);
-  const progress = new MemberProgress({ database, tables, isSupported: async () => true });
+  const progress = new MemberProgress({ database, tables });
   const group = randomUUID();
   const run = (text: string, value: string) => database.query({ name: '', text }, [group, value]);
   const join = async (member: string) => {

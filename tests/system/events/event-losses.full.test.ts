@@ -61,7 +61,6 @@ describe('expired events', () => {
     };
     monitor = new GroupMonitor({
       ...{ tables, topics, applications, lease: lease as never, getTopics: () => topics },
-      requireSeeks: async () => undefined,
       isReservedGroup: (group) => group.startsWith('webhook-'),
       ...{ clock: fixture.node.clock, timers: REAL_TIMERS, log: NOOP_LOGGER },
     });
@@ -207,12 +206,7 @@ describe('expired events', () => {
 
   it('in the ledger of an application’s webhook are reported before they are deleted', async () => {
     const wrap = { wrap: (bytes: Uint8Array) => bytes, unwrap: (bytes: Uint8Array) => bytes };
-    const ledger = new WebhookTables(
-      fixture.stores.database,
-      wrap,
-      async () => true,
-      async () => undefined,
-    );
+    const ledger = new WebhookTables(fixture.stores.database, wrap, async () => undefined);
     await ledger.prepare();
     const id = newId('whk', DAY);
     const added = {

@@ -83,7 +83,7 @@ describe('the push tables', () => {
     database = new Database({ target: fresh.target, poolMax: 3 });
     await sql('drop schema if exists parley_push, parley_consumers cascade');
     tables = new PushTables(database, new NameEncryption(database).sealer);
-    store = new PgUnreadStore(database, () => true);
+    store = new PgUnreadStore(database);
     await tables.prepare();
   });
   afterEach(() => database.stop());
@@ -142,7 +142,7 @@ describe('the push tables', () => {
     assert.deepEqual(await claim(), []);
   });
 
-  it('merge the changes of version 0.4.0 before each read, and keep a newer row for its cache', async () => {
+  it('merge the changes of version 0.4.0 before each read', async () => {
     const state = createUnreadState();
     await addChange(state, 1);
     assert.deepEqual(await store.listUsers(state.conversation), [state.user]);
@@ -150,18 +150,10 @@ describe('the push tables', () => {
     assert.equal((await store.load([state]))[0]?.notified?.through, 3);
     await addChange(state, 4);
     assert.equal((await store.loadUsers([state.user])).get(state.user)?.states[0]?.unread, 4);
-    const read = { ...state, unread: 0, position: 50, notified: NOT_NOTIFIED };
-    await new PgUnreadStore(database, () => false).save([read]);
-    assert.deepEqual(
-      [
-        await count('changes'),
-        await count('unread where unread = 0 and position = 50 and revision = 5'),
-      ],
-      [0, 1],
-    );
+    assert.equal(await count('changes'), 0);
   });
 
-  it('report a notification that an older worker recorded in a row, until it is retracted', async () => {
+  it('report a notification that version 0.4.0 stored in a row, until it is retracted', async () => {
     const state = createUnreadState();
     const write = createWrite({ user: state.user, conversation: state.conversation });
     await store.save([state]);
@@ -194,7 +186,7 @@ describe('the push tables', () => {
     await database.stop();
     database = new Database({ target: fresh.target, poolMax: 1 });
     tables = new PushTables(database, new NameEncryption(database).sealer);
-    store = new PgUnreadStore(database, () => true);
+    store = new PgUnreadStore(database);
     const runRound = async (length: number): Promise<void> => {
       await tables.add(Array.from({ length }, () => createWrite({ state: 'waiting', dueMs: 0 })));
       const claimed = await claim();

@@ -218,7 +218,6 @@ describe('the upgrade of the legacy index', () => {
   let database: Database;
   let upgrade: IndexUpgrade;
   let heldShards: number[] = [];
-  let isFinished = false;
   const rests: number[] = [];
 
   before(async () => {
@@ -242,7 +241,6 @@ describe('the upgrade of the legacy index', () => {
       ...{ tables, builder, hashes, shards: 16, clock: time },
       legacy: new LegacyIndex(database, hashes),
       getOwnedShards: () => heldShards,
-      areNodesUpgraded: () => Promise.resolve(isFinished),
       throttle: (workedMs) => {
         rests.push(workedMs);
         return Promise.resolve();
@@ -282,7 +280,7 @@ describe('the upgrade of the legacy index', () => {
   const countLegacyParts = async (): Promise<number> =>
     (await bench.query(target, 'select from parley_search.parts')).length;
 
-  it('finds every row once at every step, and frees the legacy index only when the upgrade is finished', async () => {
+  it('finds every row once at every step, and frees the legacy index after the last step', async () => {
     const counts = async (): Promise<number[]> => [
       await rowsFound('Spülmaschine'),
       await rowsFound('maschine'),
@@ -308,14 +306,12 @@ describe('the upgrade of the legacy index', () => {
     for (const backfilled of [256, 384, 401]) {
       assert.equal(await tables.countBackfillShards(16), 1);
       assert.equal(await advance(), true);
+      assert.equal(await countLegacyParts(), 7);
       assert.deepEqual(await counts(), [401, backfilled]);
     }
     assert.equal(await tables.countBackfillShards(16), 0);
     assert.deepEqual(rests, [1_000, 1_000, 1_000], 'each step is throttled');
 
-    await advance();
-    assert.equal(await countLegacyParts(), 7);
-    isFinished = true;
     await advance();
     assert.equal(await countLegacyParts(), 0);
     assert.deepEqual(await counts(), [401, 401]);
