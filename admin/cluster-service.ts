@@ -16,7 +16,7 @@ import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import type { FindHopsRequest, FindHopsResponse } from '../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { IdentityService } from '../services/accounts/identity/identity.ts';
-import type { ProviderStatus } from '../services/accounts/identity/sign-in/sso/provider-checks.ts';
+import type { CheckCounts } from '../services/accounts/identity/sign-in/sso/pg-provider-links.ts';
 import type { ProviderFailure } from '../services/accounts/identity/sign-in/sso/provider.ts';
 import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
 import { formatIdentity, type Cluster } from '../platform/data-directory/cluster.ts';
@@ -79,7 +79,7 @@ export interface ClusterServiceOptions extends LossSources {
   }>;
   /** Returns undefined until the accounts service is available. */
   readonly identity: () => IdentityService | undefined;
-  readonly providerStatus?: () => Promise<ProviderStatus> | undefined;
+  readonly providerStatus?: () => Promise<CheckCounts> | undefined;
   readonly providerFailure: () => ProviderFailure | undefined;
   readonly store: () => AdminStore | undefined;
   /** Returns undefined if no gateway runs on this node. */

@@ -41,7 +41,7 @@ export function privacyHandlers({ administration, workers }: PrivacyServiceDepen
       return { userId, ...(await requireWorker().previewRemoval(userId)) };
     },
     removeSpammer: async ({ user, operator }) => {
-      await requireWorker().requireRemovalSupport();
+      requireWorker();
       if ((await (await acts()).listHolds()).length > 0 && !(await settled()))
         throw new ParleyError(
           'BACKEND_UNAVAILABLE',

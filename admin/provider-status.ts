@@ -1,24 +1,18 @@
 /** Explains for `parley doctor` how the access of SSO users ends. */
 import { DAY, MINUTE } from '../core/units.ts';
 import type { Config } from '../platform/config/config-table.ts';
-import {
-  DEFAULT_SESSION_LIMIT_MS,
-  type ProviderStatus,
-} from '../services/accounts/identity/sign-in/sso/provider-checks.ts';
+import { DEFAULT_SESSION_LIMIT_MS } from '../services/accounts/identity/sign-in/sso/provider-checks.ts';
+import type { CheckCounts } from '../services/accounts/identity/sign-in/sso/pg-provider-links.ts';
 import { formatCount } from './health/wording.ts';
 import type { Problem } from './problems.ts';
 
 export function describeProviderStatus(
-  status: ProviderStatus | undefined,
+  status: CheckCounts | undefined,
   { oidcCheckIntervalMs, oidcSessionTtlMs }: Config,
 ): { readonly notes: readonly string[]; readonly problems: readonly Problem[] } {
   const notes: string[] = [];
   const problems: Problem[] = [];
-  if (status === 'held')
-    notes.push(
-      'SSO users are not checked until every node has finished the upgrade. Until then, remove users with parley user disable.',
-    );
-  if (typeof status !== 'object') return { notes, problems };
+  if (status === undefined) return { notes, problems };
   const { checked, limited, locked, failed, overdue, error } = status;
   const users = (count: number): string => formatCount(count, 'SSO user');
   if (checked + limited === 0)

@@ -357,7 +357,6 @@ export class ParleyNode {
       onOutage: (startMs) => this.#accountWatcher.grace.setOutage(startMs),
       isAlone: () => this.#dependencies?.status.isAlone === true,
       countNodes: () => this.#options.membership.map?.members.length ?? 1,
-      areNodesUpgraded: (level) => this.#clusterService.haveAllReached(level),
     });
     this.#accounts = accounts;
     this.#accountWatcher.followApplications(this.#probe, this.#options.applications);

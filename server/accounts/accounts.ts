@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -98,8 +97,6 @@ export interface AccountsOptions extends SessionOutageOptions {
   readonly propagateContact: (contact: ContactChange) => Promise<void>;
   /** Returns the conversation log, for groups that mirror an identity provider's groups. Undefined if it is not available yet. */
   readonly chats: () => Stores | undefined;
-  /** Returns true if every node that uses the accounts database has reached this feature level. */
-  readonly areNodesUpgraded: (level: number) => Promise<boolean>;
   /** Called before the first write. Rejects if the database or the file store belongs to another installation. */
   readonly checkStores?: (target: DatabaseTarget) => Promise<void>;
 }
@@ -127,8 +124,6 @@ const MAILS_MAX = 50;
 const MAILS_STOP_MS = 500;
 /** Long enough to store a rotated refresh token, unless the provider hangs. */
 const CHECKS_STOP_MS = 2_000;
-/** How often to poll while any node is running an older version, is holding back the upgrade, or is unreachable. */
-const NODE_POLL_MS = 5_000;
 
 export async function startAccounts(
   options: AccountsOptions,
@@ -171,10 +166,8 @@ export async function startAccounts(
     await opened.start();
     await options.applications.open(opened.applications);
     options.audit.start(opened.audit);
-    const isSealed =
-      config.clusterNodes.length === 0 && (await options.areNodesUpgraded(FEATURE_LEVEL.people));
-    if (isSealed) await opened.beginNameEncryption();
-    migration = createMigrationJob(opened, { ...options, isSealed }, stopping.signal);
+    await opened.beginNameEncryption();
+    migration = createMigrationJob(opened, options, stopping.signal);
     migration.start();
     const { passwordThreads } = getPoolSizes(readNodeShare(config));
     passwords = createPasswordHasher(config, passwordThreads(config.passwordMemoryKib));
@@ -187,8 +180,6 @@ export async function startAccounts(
       hasLongSessions: await prepareLongSessions(opened.database, options.origins),
       background: (name, work) => mails.run(name, work),
       appJwts: createJwtVerifiers(options, stopping.signal),
-      supportsProviderLocks: () => options.areNodesUpgraded(FEATURE_LEVEL.providerChecks),
-      supportsAppUsers: () => options.areNodesUpgraded(FEATURE_LEVEL.hardening),
       getGroupInviteState: (code) => queryGroupInviteState(options, identity, opened, code),
       syncGroups,
     });
@@ -206,8 +197,6 @@ export async function startAccounts(
       publicUrl: config.publicUrl,
       passwordsOff: config.passwords === 'off',
       ssoLink: provider === undefined ? '' : config.oidcLink,
-      supportsClaimQueue: () => options.areNodesUpgraded(FEATURE_LEVEL.claimQueue),
-      supportsGroupCodes: () => options.areNodesUpgraded(FEATURE_LEVEL.groupSignupCodes),
     });
     return {
       ...{ target, identity, administration, provider },
@@ -249,7 +238,6 @@ function startProviderChecks(
     ...options,
     ...checked,
     timers: REAL_TIMERS,
-    areNodesUpgraded: () => options.areNodesUpgraded(FEATURE_LEVEL.providerChecks),
   });
   checks.job.start();
   return checks;
@@ -271,13 +259,7 @@ function createGroupSync(
 async function startUserGroups(options: AccountsOptions, stores: PgStores): Promise<UserGroups> {
   const { config, clock, audit, log } = options;
   const { database, cipher } = stores;
-  const areNodesUpgraded = async (): Promise<boolean> => {
-    if (!(await options.areNodesUpgraded(FEATURE_LEVEL.notificationRule))) return false;
-    // A sign-up compares its username with the handles by hash.
-    await stores.beginNameEncryption();
-    return true;
-  };
-  const table = new UserGroupTable({ database, cipher, clock, areNodesUpgraded });
+  const table = new UserGroupTable({ database, cipher, clock });
   const isEnabled = (): boolean => !config.featuresOff.includes('userGroups');
   const userGroups = new UserGroups({ table, isEnabled, audit, log });
   await userGroups.start();
@@ -291,44 +273,23 @@ function createRegistry(options: AccountsOptions, stores: PgStores): Application
     configuredJwt: readBuiltInJwt(options.config),
     checkJwt: (changed, others) => checkApplicationJwt(changed, others, options.log),
     allowsPrivateUrls: options.config.webhookPrivate === 'on',
-    areNodesUpgraded: options.areNodesUpgraded,
     onTokenRevoked: options.onTokenRevoked,
     clock: options.clock,
   });
 }
 
 /** Migrates existing accounts after an upgrade, in the background. */
-function createMigrationJob(
-  stores: PgStores,
-  { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
-  signal: AbortSignal,
-): Job {
-  let isBackfilled = isSealed;
-  let areNamesEncrypted = false;
-  let areTokensEncrypted = false;
-  const run = async (): Promise<number | undefined> => {
+function createMigrationJob(stores: PgStores, { log }: AccountsOptions, signal: AbortSignal): Job {
+  const run = async (): Promise<void> => {
     await attributeTokens(stores, signal);
-    if (!isBackfilled) await stores.runBackfills(signal);
-    isBackfilled = true;
-    if (!isSealed && !areNamesEncrypted) {
-      if (signal.aborted || !(await areNodesUpgraded(FEATURE_LEVEL.people))) return NODE_POLL_MS;
-      await stores.beginNameEncryption();
-    }
-    if (!areNamesEncrypted && (await stores.encryptNames(signal)) === 'traces')
+    if ((await stores.encryptNames(signal)) === 'traces')
       log.warn(
         'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
       );
-    areNamesEncrypted = true;
-    if (signal.aborted || !(await areNodesUpgraded(FEATURE_LEVEL.hardening))) return NODE_POLL_MS;
-    if (!areTokensEncrypted && (await stores.encryptPushTokens(signal)) === 'traces')
+    if ((await stores.encryptPushTokens(signal)) === 'traces')
       log.warn(
         'push tokens are now encrypted; to remove the old values from free space, run `vacuum full devices` in the accounts database, which blocks sign-ins while it runs',
       );
-    areTokensEncrypted = true;
-    if (signal.aborted || !(await areNodesUpgraded(FEATURE_LEVEL.suspendedLinks)))
-      return NODE_POLL_MS;
-    await stores.providerLinks.beginSuspendingLinks();
-    return undefined;
   };
   const timing = { timers: REAL_TIMERS, limitMs: Infinity, retryMsMax: MINUTE };
   return new Job({ ...ACCOUNT_MIGRATION_JOB, ...timing, log, run });

@@ -26,7 +26,6 @@ import {
 import { OutageMonitor } from '../../platform/database/outage-monitor.ts';
 import { retryDatabaseJobs } from '../../platform/jobs/job.ts';
 import { setDependencyLost } from '../../platform/system/dependency-state.ts';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { OutageRefresh, queryLoggedState } from './outage-refresh.ts';
 
 interface DeferredAccountsOptions extends AccountsOptions {
@@ -50,7 +49,6 @@ export class DeferredAccounts {
   #isStopped = false;
   #monitor: OutageMonitor | undefined;
   readonly #outageRefresh: OutageRefresh | undefined;
-  #addsOutageClaims = false;
   #stopCaching: (() => void) | undefined;
   /** Shared by all of the node's pools. */
   readonly standbys: StandbyReads | undefined;
@@ -65,7 +63,7 @@ export class DeferredAccounts {
     const { config, keyWrap } = options;
     this.#options = {
       ...options,
-      addsOutageClaims: () => this.#addsOutageClaims,
+      addsOutageClaims: config.outageRefresh === 'on',
       isRevokedInLog: async (session) => (await queryLoggedState(options, session)) === 'revoked',
     };
     this.#isEmbedded = config.postgresUrl.isEmpty();
@@ -73,8 +71,6 @@ export class DeferredAccounts {
     this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
     if (config.outageRefresh === 'on') {
       const cachedKeys = readCachedPrivateKeys(this.#knownKeys);
-      // The keys are saved only after all nodes have been upgraded.
-      this.#addsOutageClaims = cachedKeys !== undefined;
       const live = { opened: () => this.opened, probe: () => this.canCommit() };
       this.#outageRefresh = new OutageRefresh({ ...options, ...live, cachedKeys });
     }
@@ -118,7 +114,7 @@ export class DeferredAccounts {
 
   /** Saves the keys for a start during a database outage. */
   cacheKeys(keys: VerificationKeys, opened: Accounts | undefined = this.opened): void {
-    const stored = this.#addsOutageClaims ? opened?.identity.signingKeys.stored : undefined;
+    const stored = this.#outageRefresh && opened?.identity.signingKeys.stored;
     if (!this.#isEmbedded && !this.#isStopped) writeCachedKeys(this.#knownKeys, keys, stored);
   }
 
@@ -176,20 +172,6 @@ export class DeferredAccounts {
       onChange: (outage) => this.#setOutage(outage),
     });
     this.#setOutage(undefined);
-    if (this.#outageRefresh !== undefined) void this.#enableOutageClaims(opened);
-  }
-
-  /** Older nodes reject a refresh token that has claims. */
-  async #enableOutageClaims({ identity }: Accounts): Promise<void> {
-    for (; !this.#isStopped; await sleep(AGAIN_MS, undefined, { ref: false }))
-      try {
-        this.#addsOutageClaims ||= await this.#options.areNodesUpgraded(
-          FEATURE_LEVEL.outageRefresh,
-        );
-        if (this.#addsOutageClaims) return this.cacheKeys(await identity.getVerificationKeys());
-      } catch {
-        // The outage monitor and the disk check report the cause.
-      }
   }
 
   #setOutage(outage: { readonly startMs: number; readonly cause: string } | undefined): void {

@@ -37,7 +37,6 @@ async function runJob({
   layout,
   settings,
   cluster,
-  silentNodes = [],
 }: BackupJob): Promise<BackupOutcome> {
   const { config } = loadConfig({
     flags: [],
@@ -61,9 +60,7 @@ async function runJob({
   const backups = await openDestination(context, place, folder);
   const isKnown = await isKnownDestination(context, backups, lastPlace);
   const openSuperseded = async (): Promise<readonly (typeof backups)[]> =>
-    [...(folder === '' ? await openNodeFolders(context, place, backups) : [])].flatMap(
-      ([id, one]) => (silentNodes.includes(id) ? [] : one),
-    );
+    folder === '' ? [...(await openNodeFolders(context, place, backups)).values()] : [];
   const options = { node, backups, isKnown, layout, onProgress, openSuperseded };
   const backup = await createBackup(options, cluster && (() => collectShares(options, cluster)));
   return { is: 'made', backup: withoutLists(backup), label: backups.label };

@@ -35,10 +35,7 @@ export interface WorkersOptions {
   readonly admin: Pick<AdminApi, 'dispatch'>;
   readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */
-  readonly nodes: Pick<
-    ClusterService,
-    'getLiveConnections' | 'fetchHops' | 'broadcastHint' | 'haveAllReached'
-  >;
+  readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops' | 'broadcastHint'>;
   readonly audit: AuditLog & Pick<AuditStore, 'list'>;
   readonly probe: WorkProbe;
   readonly log: Logger;

@@ -38,7 +38,6 @@ export class InvitingServer {
         mailer: fixture.mailer,
       },
       ...{ onRevoked: () => undefined, clearFailures: () => undefined, erasedMs: 1000 },
-      supportsClaimQueue: async () => true,
     });
     await this.signUp('olga', (await this.admin.createInvite(1)).code);
     this.terms = { creatorId: (await this.admin.setRole('olga', 'admin')).user.userId, ttlMs: DAY };

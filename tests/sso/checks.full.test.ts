@@ -62,7 +62,7 @@ describe('checks with the identity provider', () => {
       NOOP_LOGGER,
       REAL_CLOCK,
     );
-  const createChecks = (more: Partial<OpenIdSettings> = {}, isUpgraded = true): ProviderChecks =>
+  const createChecks = (more: Partial<OpenIdSettings> = {}): ProviderChecks =>
     new ProviderChecks({
       provider: createProvider(more),
       accounts: node.identity.providerAccounts,
@@ -71,7 +71,6 @@ describe('checks with the identity provider', () => {
         syncs++;
       },
       config: { oidcCheckIntervalMs: 5, oidcSessionTtlMs: limitMs },
-      areNodesUpgraded: async () => isUpgraded,
       ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER },
     });
   const getAccount = async ({ userId }: Tokens) =>
@@ -177,9 +176,7 @@ describe('checks with the identity provider', () => {
       delete from provider_accounts; insert into provider_accounts select * from old;
       update sessions set created_at = created_at - interval '100 days'`,
     );
-    assert.equal(await createChecks({}, false).getStatus(), 'held');
     await check();
-    assert.notEqual(await createChecks({}, false).getStatus(), 'held', 'a node is unreachable');
     await updateLinks(`limited_since = limited_since - interval '23 hours'`);
     await check();
     await updateLinks(`limited_since = limited_since - interval '1 hour'`);
@@ -307,7 +304,6 @@ describe('checks with the identity provider', () => {
         ...{ onRevoked: () => undefined, clearFailures: () => undefined, erasedMs: 1000 },
         ...{ mailer: undefined, publicUrl: '' },
       });
-      await fresh.stores.providerLinks.beginSuspendingLinks();
       tokens = await signIn();
       await admin.createInvite(1, { creatorId: tokens.userId });
       await query(`insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, session_id, due_at)
@@ -353,12 +349,6 @@ describe('checks with the identity provider', () => {
         assert.equal(await isSignedIn(tokens), false);
         assert.deepEqual(await countKept(), expected);
       });
-
-    it('revokes the sign-up links until the upgrade is finished', async () => {
-      await query(`delete from backfills where name = 'suspended links'`);
-      await check();
-      assert.deepEqual(await countKept(), [0, 1]);
-    });
 
     for (const [action, act, expected] of [
       ['disables the account', () => admin.disable('ida'), [0, 0]],

@@ -4,7 +4,7 @@ import type { Migration } from '../migrate.ts';
  * The prefixes that a user search can match: the folded name from the start of each word, in byte order so that a
  * prefix is an index range in every database locale. A word starts at the beginning of the name, after a separator, and
  * at every character from U+2E80 up (for names written without spaces). The current definition of words is in
- * core/portable/search/name-search.ts, and refold-names.ts replaces these words with the current ones.
+ * core/portable/search/name-search.ts, and the encryption of names replaces these words with current hashes.
  */
 export const USER_WORDS: Migration = {
   number: 2,

@@ -7,14 +7,13 @@ import type {
   LockedApplications,
 } from './application-table.ts';
 import { ApplicationRegistry } from './registry.ts';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 
 const NO_APNS = { topic: '', teamId: '', keyId: '', key: '', sandbox: false };
 const NO_FCM = { serviceAccount: '', projectId: '', clientEmail: '' };
 const APPLE_IDS = { ...NO_APNS, topic: 'org.example', teamId: 'TEAM123456', keyId: 'KEY1234567' };
 
 /** The table holds one application. */
-function createRegistry(getLevel: () => number): ApplicationRegistry {
+function createRegistry(): ApplicationRegistry {
   let stored: ApplicationRecord | undefined;
   const locked: Pick<LockedApplications, 'find' | 'save'> = {
     find: async () => stored,
@@ -30,26 +29,15 @@ function createRegistry(getLevel: () => number): ApplicationRegistry {
     configuredJwt: undefined,
     checkJwt: () => undefined,
     allowsPrivateUrls: false,
-    areNodesUpgraded: async (needed) => getLevel() >= needed,
     onTokenRevoked: undefined,
     clock: { nowMs: () => 0, monotonicMs: () => 0 },
   });
 }
 
 describe('the application registry', () => {
-  it('writes nothing until every node is upgraded', async () => {
-    const registry = createRegistry(() => 0);
-    const rejection = { reason: 'FEATURE_DISABLED' };
-    await assert.rejects(registry.create('shop'), rejection);
-    await assert.rejects(registry.tighten(), rejection);
-    await assert.rejects(registry.update('default', {}, 60), rejection);
-  });
-
-  it('stores no disabled features or push credentials while a node runs 0.4.0', async () => {
-    let level: number = FEATURE_LEVEL.applications;
-    const registry = createRegistry(() => level);
+  it('stores push credentials only with their key', async () => {
+    const registry = createRegistry();
     const { application } = await registry.create('shop');
-    // These changes skip the level check, so they must store nothing that would count as a finished upgrade.
     await registry.update('shop', { disabledFeatures: { rules: [] }, apns: NO_APNS, fcm: NO_FCM });
     for (const change of [{ apns: APPLE_IDS }, { fcm: { ...NO_FCM, projectId: 'shop' } }])
       await assert.rejects(registry.update('shop', change), { reason: 'BAD_FIELD' });
@@ -57,18 +45,7 @@ describe('the application registry', () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const apns = { ...APPLE_IDS, key: String(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
     const disabledFeatures = { rules: [{ role: '*', conversationType: '*', features: ['edit'] }] };
-    for (const change of [
-      { disabledFeatures },
-      { apns },
-      { fcm: { ...NO_FCM, serviceAccount: '{}' } },
-    ])
-      await assert.rejects(registry.update('shop', change), {
-        reason: 'FEATURE_DISABLED',
-        message: /disabledFeatures, apns and fcm require every node.*finish the upgrade/,
-      });
     assert.deepEqual((await registry.get('shop')).application, application);
-
-    level = FEATURE_LEVEL.applicationFeatures;
     assert.ok((await registry.update('shop', { disabledFeatures, apns })).changed);
   });
 });

@@ -27,7 +27,6 @@ import {
   type SettingsChange,
 } from './settings.ts';
 import type { ApplicationJwt, NamedJwt } from '../../../platform/config/jwt/jwt-settings.ts';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 
 interface RegistryOptions {
   readonly table: ApplicationTable;
@@ -37,7 +36,6 @@ interface RegistryOptions {
   /** Throws if the settings are invalid or overlap those of another application. */
   readonly checkJwt: (changed: NamedJwt, others: readonly NamedJwt[]) => void;
   readonly allowsPrivateUrls: boolean;
-  readonly areNodesUpgraded: (level: number) => Promise<boolean>;
   readonly onTokenRevoked: ((tokenId: string) => void) | undefined;
   readonly clock: Clock;
 }
@@ -112,8 +110,6 @@ export class ApplicationRegistry {
     storageBytesMax?: number,
   ): Promise<ChangeResult> {
     checkCount(requestsPerMinute ?? 0, 'requestsPerMinute');
-    if (change.disabledFeatures?.rules.length || change.apns?.key || change.fcm?.serviceAccount)
-      await this.#requireFeatureUpgrade();
     return this.#change(idOrName, async ({ application: current }, table) => {
       if (change.ifMatch && !matchesEtag(change.ifMatch, getEtag(current)))
         throw new ParleyError(
@@ -219,7 +215,6 @@ export class ApplicationRegistry {
 
   /** Writes wait here instead of in the database, where each would hold one of the connections that sign-ins need. */
   async #write<T>(work: (table: LockedApplications) => Promise<T>): Promise<T> {
-    await this.#requireUpgrade();
     if (this.#waiting >= WAITING_MAX) {
       const message = 'too many changes to applications are in flight: retry later';
       throw new ParleyError('OVERLOADED', message, {}, { retryAfterMs: 1000 });
@@ -230,31 +225,6 @@ export class ApplicationRegistry {
     const result = await written;
     await this.#options.directory.refresh();
     return result;
-  }
-
-  /** As in `#requireUpgrade`, a stored setting proves that the upgrade has finished. */
-  async #requireFeatureUpgrade(): Promise<void> {
-    const { directory, areNodesUpgraded } = this.#options;
-    if (directory.list().some((one) => one.disabledFeatures ?? one.apns ?? one.fcm)) return;
-    if (await areNodesUpgraded(FEATURE_LEVEL.applicationFeatures)) return;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'disabledFeatures, apns and fcm require every node to be running this version: finish the upgrade, and check "parley node list"',
-    );
-  }
-
-  /** A stored application proves that the upgrade has finished, so a stopped node does not block later changes. */
-  async #requireUpgrade(): Promise<void> {
-    const { directory, areNodesUpgraded } = this.#options;
-    if (
-      directory.list().some(({ version }) => version > 0) ||
-      (await areNodesUpgraded(FEATURE_LEVEL.applications))
-    )
-      return;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'applications require every node to be running this version: finish the upgrade, and check "parley node list"',
-    );
   }
 }
 

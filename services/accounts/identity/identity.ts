@@ -130,10 +130,6 @@ interface IdentityOptions extends SessionOutageOptions, GroupInvites {
   readonly appJwts?: ApplicationVerifiers | undefined;
   readonly applications: Pick<ApplicationDirectory, 'get' | 'find'>;
   readonly mailer?: Mailer | undefined;
-  /** Returns true if every node runs a version that supports application users. */
-  readonly supportsAppUsers: () => Promise<boolean>;
-  /** Returns true if an SSO sign-in on any node unlocks a locked account. */
-  readonly supportsProviderLocks: () => Promise<boolean>;
   /** Runs a background task and reports any failure. */
   readonly background: (name: string, work: () => Promise<void>) => void;
   /** Called for each revocation once its row is durable. If the call is missed, the revocation stays pending. */
@@ -283,7 +279,6 @@ export class Identity {
       revokeSessions: (userId, cause) => this.#sessions.revoke({ userId, cause }),
       removeKeyHolders: (userId) => removeKeyHolders(stores, userId),
       onSessionsRevoked: (userId, cause) => audit.recordProviderSignOut(userId, cause),
-      supportsProviderLocks: this.#options.supportsProviderLocks,
       rules: settings,
     });
   }
@@ -652,7 +647,6 @@ export class Identity {
     return this.#options.stores.accounts.recordSeen(seen);
   }
 
-  /** Every node must have reached `FEATURE_LEVEL.signingKeyRotation`. */
   rotateSigningKey(): ReturnType<SigningKeys['rotate']> {
     return this.signingKeys.rotate();
   }

@@ -30,8 +30,6 @@ import { PgSignIn } from './sign-in/pg-sign-in.ts';
 import { PgSetup } from './users/pg-setup.ts';
 import { PgSignupRequests } from './sign-in/pg-signup-requests.ts';
 import { PgVaults } from './keys/pg-vaults.ts';
-import { beginPushEncryption } from './sessions/push-columns.ts';
-import { refoldNames } from './users/refold-names.ts';
 import { NameEncryption } from './users/name-encryption.ts';
 import { NAMES, PUSH_TOKENS, encryptRows, type EncryptionOutcome } from './users/encrypt-rows.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';
@@ -114,7 +112,7 @@ export class PgStores {
     await this.#encryption.open(this.#keyWrap);
   }
 
-  /** Starts encrypting names on write. Call this only after every node is able to read encrypted names. */
+  /** Starts encrypting names on write. */
   beginNameEncryption(): Promise<void> {
     return this.#encryption.enable();
   }
@@ -124,21 +122,9 @@ export class PgStores {
     return encryptRows(this.database, this.#encryption.sealer, NAMES, signal);
   }
 
-  /**
-   * Encrypts existing push tokens and enables encryption for new ones. Call this only after every node is able to read
-   * encrypted tokens. Idempotent.
-   */
-  async encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
-    await beginPushEncryption(this.database);
+  /** Encrypts existing push tokens. Idempotent. */
+  encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
     return encryptRows(this.database, this.#encryption.sealer, PUSH_TOKENS, signal);
-  }
-
-  /**
-   * Backfills existing rows after an upgrade, in the background. This can take minutes on a large table. Safe to repeat
-   * and to run on several nodes.
-   */
-  async runBackfills(signal: AbortSignal): Promise<void> {
-    await refoldNames(this.database, signal);
   }
 
   async stop(): Promise<void> {

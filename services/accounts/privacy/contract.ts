@@ -40,8 +40,6 @@ export interface UserConversations {
 
 /** The operations that require a running server. */
 export interface PrivacyOperations {
-  /** Rejects with FEATURE_DISABLED until every node can remove a spammer. */
-  requireRemovalSupport(): Promise<void>;
   /** Returns what removing the user as a spammer would delete. */
   previewRemoval(userId: UserId): Promise<RemovalPreview>;
   /** Returns true if the current holds have been propagated to all shards. */

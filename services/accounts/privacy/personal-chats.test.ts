@@ -25,7 +25,6 @@ async function eraseOwner(
   let hasFiles = true;
   const chats = new LoggedChats({
     broker: {
-      requireLevel: async () => undefined,
       journal: {
         readState: async () => ({
           conversation: { kind: 'group', head, lockedProperties: [], ...properties },

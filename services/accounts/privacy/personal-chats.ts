@@ -1,5 +1,4 @@
 /** Removes an erased user from the conversation log. */
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import {
   COMMAND_KIND,
   NO_ID,
@@ -68,7 +67,6 @@ export class LoggedChats implements UserConversations {
     const { broker } = this.#deps;
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
-    await broker.requireLevel(key, FEATURE_LEVEL.kept);
     const state = await broker.journal.readState(key, NEWEST);
     if (state?.conversation === undefined) return { messages: 0, isLeft: false };
     const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
@@ -99,7 +97,6 @@ export class LoggedChats implements UserConversations {
 
   async deleteDirectory(userId: UserId): Promise<void> {
     const key = parseId('usr', userId, 'userId');
-    await this.#deps.broker.requireLevel(key, FEATURE_LEVEL.kept);
     // A release could add the user or their messages to a conversation that the directory does not list yet.
     if (await this.#deps.broker.hasQuarantinedCommands(key)) throw quarantinedError('conversation');
     await this.#submitChange({ ...commandBase(key, NO_ID), kind: COMMAND_KIND.accountForgotten });

@@ -1,6 +1,5 @@
 /** Handles account erasure and legal holds on a node that serves clients. */
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -74,10 +73,6 @@ export class Privacy implements PrivacyOperations {
 
   readonly metrics = (): [] => [];
 
-  requireRemovalSupport(): Promise<void> {
-    return this.#options.broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.spammerRemoval);
-  }
-
   previewRemoval(userId: UserId): Promise<RemovalPreview> {
     return this.#groups.preview(userId);
   }
@@ -96,7 +91,6 @@ export class Privacy implements PrivacyOperations {
 
   async setRetention(conversationId: string, keepMs: number): Promise<boolean> {
     const key = parseId('cnv', conversationId, 'conversationId');
-    await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
     const kind = COMMAND_KIND.updateConversation;
     const change = { kind, timeMs: 0, key, caller: NO_ID, ifVersion: 0, keepMs };
     return !(await this.#options.broker.propose(encodeCommand(change))).replayed;
@@ -104,9 +98,7 @@ export class Privacy implements PrivacyOperations {
 
   async #sendHolds(shard: number, held: Uint8Array, merges: boolean): Promise<boolean> {
     const key = getSettingsKey(shard);
-    const level = merges ? FEATURE_LEVEL.mergedHolds : FEATURE_LEVEL.kept;
     try {
-      await this.#options.broker.requireLevel(key, level);
       const kind = COMMAND_KIND.holds;
       await this.#options.broker.propose(
         encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held, merges }),

@@ -1,6 +1,11 @@
 /** Extends the broker client for backends and moderators: the system's changes, work budgets and their error texts. */
 import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
-import { COMMAND_KIND, NO_ID, type SystemCommand } from '../../../core/commands/command.ts';
+import {
+  COMMAND_KIND,
+  NO_ID,
+  type CloseConversationCommand,
+  type SystemCommand,
+} from '../../../core/commands/command.ts';
 import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { setOriginTime } from '../../../core/commands/origin-time.ts';
@@ -17,7 +22,7 @@ import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 type ChangeListener = (conversation: Uint8Array) => void;
 type WithoutHeader<C> = C extends unknown ? Omit<C, 'timeMs' | 'key' | 'caller'> : never;
-type Change = WithoutHeader<SystemCommand> & {
+type Change = WithoutHeader<SystemCommand | CloseConversationCommand> & {
   /** Backdates the change. The command stores it in place of `ifVersion`. */
   readonly originTimeMs?: number | undefined;
 };

@@ -2,9 +2,7 @@
 import { text, utf8 } from '../../../core/bytes.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
-import { toParleyError } from '../../../core/errors.ts';
-import type { DetailsAnswer, DetailsQuery } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Fields, Plain } from '../../../proto/codec.ts';
+import type { Plain } from '../../../proto/codec.ts';
 import type { Attachment } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { OwningApplication } from './export-owners.ts';
@@ -103,7 +101,7 @@ export async function* exportConversation(
     const threadRoots = messages.filter(hasReplies).map(({ sequence }) => sequence);
     // Only the operator may see who follows a thread.
     const needsFollowers = reader === undefined && threadRoots.length > 0;
-    const details = needsFollowers ? await readDetails(broker, raw, { threadRoots }) : undefined;
+    const details = needsFollowers ? await broker.readDetails(raw, { threadRoots }) : undefined;
     for (const message of messages) {
       const { content, sequence, senderUserId: sender, timeMs } = message;
       const thread = details?.threads[threadRoots.indexOf(sequence)];
@@ -153,16 +151,14 @@ async function describeGroup(
 ): Promise<object> {
   // Only the operator may see who was removed.
   const wanted = reader === undefined ? { withRestrictions: true, withRemoved: true } : {};
-  const details =
-    (await readDetails(broker, raw, wanted)) ??
-    (await readDetails(broker, raw, { ...wanted, withRemoved: false }));
+  const details = await broker.readDetails(raw, wanted);
   const restrictions = new Map<string, object>();
-  for (const id of details?.removedUserIds ?? []) restrictions.set(id, { id, removed: true });
-  for (const { user, isBanned: banned, mutedUntilMs } of details?.restrictions ?? []) {
+  for (const id of details.removedUserIds) restrictions.set(id, { id, removed: true });
+  for (const { user, isBanned: banned, mutedUntilMs } of details.restrictions) {
     const id = encodeId('usr', user);
     restrictions.set(id, omitEmpty({ id, ...restrictions.get(id), banned, mutedUntilMs }));
   }
-  const { key = '' } = details ?? {};
+  const { key } = details;
   const remindersOf = key.startsWith(REMINDER_KEY_PREFIX)
     ? key.slice(REMINDER_KEY_PREFIX.length)
     : '';
@@ -172,21 +168,6 @@ async function describeGroup(
     restrictions: [...restrictions.values()],
     remindersOf,
   };
-}
-
-/** Returns undefined if the shard's leader runs a version that does not know the query or one of its fields. */
-async function readDetails(
-  broker: BrokerClient,
-  raw: Uint8Array,
-  wanted: Fields<DetailsQuery>,
-): Promise<Plain<DetailsAnswer> | undefined> {
-  try {
-    return await broker.readDetails(raw, wanted);
-  } catch (thrown) {
-    if (['PROTOCOL_UNSUPPORTED', 'UNKNOWN_FIELD'].includes(toParleyError(thrown).reason))
-      return undefined;
-    throw thrown;
-  }
 }
 
 /** Returns the fields that a sent message shares with a scheduled one. */

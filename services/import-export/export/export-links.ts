@@ -59,7 +59,6 @@ export class ExportLinks {
   }
 
   async #requireRow(statement: Statement, sessionId: string, ...more: Date[]): Promise<void> {
-    // Links issued by older nodes do not include a session.
     if (decodeId('ses', sessionId) !== undefined) {
       const values = [toUuid('ses', sessionId), new Date(this.#clock.nowMs()), ...more];
       if ((await this.#database.query(statement, values)).length > 0) return;

@@ -1,9 +1,7 @@
 /** Finds the application that an exported user or conversation belongs to. */
 import { BUILT_IN, type ApplicationId } from '../../../core/rules/application.ts';
 import { isApplicationOwned } from '../../../core/rules/conversation-owner.ts';
-import { toParleyError } from '../../../core/errors.ts';
-import type { Plain } from '../../../proto/codec.ts';
-import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
@@ -26,17 +24,8 @@ export async function findConversationOwner(
   sources: OwnerSources,
   raw: Uint8Array,
 ): Promise<OwningApplication | 'deleted' | undefined> {
-  let details: Plain<DetailsAnswer>;
-  try {
-    details = await sources.broker.readDetails(raw);
-  } catch (thrown) {
-    const { reason } = toParleyError(thrown);
-    if (reason === 'CONVERSATION_UNKNOWN') return 'deleted';
-    // A version without this query has no applications.
-    if (reason === 'PROTOCOL_UNSUPPORTED') return undefined;
-    throw thrown;
-  }
-  if (details.deleted) return 'deleted';
+  const details = await sources.broker.readDetails(raw).catch(ignoreReason('CONVERSATION_UNKNOWN'));
+  if (details === undefined || details.deleted) return 'deleted';
   const founders = await sources.ids.resolveUsers(details.founderUserIds);
   return isApplicationOwned(details, (userId) => founders.get(userId)?.isAppUser === true)
     ? describeOwner(sources, details.application, details.key)

@@ -35,7 +35,7 @@ import { findUnknownFields } from './unknown-fields.ts';
 import { CHANNEL_DEFAULTS } from '../../../core/rules/channel-rules.ts';
 
 export const FORMAT_VERSION = 2;
-/** Starts the line types of an application that is separate from the workspace. Older versions skip unknown types. */
+/** Starts the line types of an application that is separate from the workspace. */
 export const APPLICATION_PREFIX = 'application_';
 
 interface ServerSink {

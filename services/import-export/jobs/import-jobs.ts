@@ -35,7 +35,7 @@ interface ImportJobsOptions extends Pick<JobHost, 'requireSpace'> {
   readonly files: Pick<FileStore, 'begin' | 'createPartLink'>;
   readonly uploads: EncryptedUploads;
   /** Whether a new upload passes through the server, which encrypts it. */
-  readonly encryptsUploads: () => Promise<boolean>;
+  readonly encryptsUploads: boolean;
   readonly publicUrl: string;
   readonly pieces: Pick<UploadPieces, 'createLink' | 'createPartLink'>;
   /** Returns '' if there is no such user or address. */
@@ -71,7 +71,7 @@ export class ImportJobs implements ImportJobHandlers {
     await requireSpace(0, 2 * sizeBytes);
     const jobId = randomUUID();
     const key = toArchiveKey(jobId);
-    const store = (await encryptsUploads()) ? uploads : files;
+    const store = encryptsUploads ? uploads : files;
     const file = { key, uploadId: await store.begin(key), sizeBytes };
     const fileName = normalizeFileName(request.fileName) || 'export';
     if (await table.insert(jobId, file, { fileName }))

@@ -1,7 +1,5 @@
 /** Runs import jobs on a node that accepts uploads. */
-import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
-import { ignoreReason, ParleyError } from '../../../core/errors.ts';
-import { ID_BYTES } from '../../../core/ids.ts';
+import { ParleyError } from '../../../core/errors.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { findChannelConflicts } from './channel-conflicts.ts';
 import type { JobHost, ForkImport } from './contract.ts';
@@ -47,12 +45,8 @@ export class ImportService extends ImportJobs {
     };
     const uploadSecret = deriveUploadSecret(secret);
     const uploads = new EncryptedUploads(files, uploadSecret);
-    // A directory encrypts every file. The first shard reaches a level only after every node has finished the upgrade.
-    const encryptsUploads = async (): Promise<boolean> =>
-      's3Url' in store &&
-      (await broker
-        .requireLevel(new Uint8Array(ID_BYTES), FEATURE_LEVEL.encryptedImportUploads)
-        .then(() => true, ignoreReason('FEATURE_DISABLED'))) === true;
+    // A directory encrypts every file.
+    const encryptsUploads = 's3Url' in store;
     const shared = { table, files, clock: REAL_CLOCK };
     const runner = new JobRunner({
       ...{ ...shared, node: config.nodeId, timers: REAL_TIMERS, log },

@@ -96,7 +96,6 @@ export class JobTable {
 
   /** Returns false if the job was canceled or another node took it over. */
   async setAttempts(job: Job, node: number, attempts: number): Promise<boolean> {
-    // A new column would invalidate the statements that nodes of 0.4.0 have prepared.
     const text = `update import_jobs set details = $4, held_until = ${LEASE_END}
       where job_id = $1 and state = $2 and node = $3 returning 1`;
     const details = this.#encrypt(job.jobId, { ...job.details, attempts });

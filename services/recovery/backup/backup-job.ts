@@ -17,8 +17,6 @@ export interface BackupJob {
   readonly readAll?: boolean | undefined;
   /** Absent in a backup of this node alone. */
   readonly cluster?: ClusterJob;
-  /** The members that did not respond. They may run an older version, which writes to its folder without a lease. */
-  readonly silentNodes?: readonly number[];
   /** A location in the format of PARLEY_BACKUP_TO, or '' to use that setting. */
   readonly place: string;
   /** The label of the last automatic backup's location, or '' if it is unknown or irrelevant. */

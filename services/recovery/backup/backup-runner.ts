@@ -21,7 +21,7 @@ export interface BackupProcess {
 }
 
 export interface BackupRequest
-  extends Pick<BackupJob, 'place' | 'lastPlace' | 'silentNodes' | 'layout' | 'readAll'> {
+  extends Pick<BackupJob, 'place' | 'lastPlace' | 'layout' | 'readAll'> {
   /** True if an operator is waiting for the result. */
   readonly isAwaited: boolean;
 }

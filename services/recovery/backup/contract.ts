@@ -49,7 +49,7 @@ export interface BackupFile {
 }
 
 export interface Backup {
-  /** Versions up to 0.3.0 restore only format 1. They prune both formats correctly, because `list` and `accounts` name every part. */
+  /** Versions up to 0.3.0 wrote format 1. In both formats, `list` and `accounts` name every part. */
   readonly format: 1 | 2;
   /** The number in the form of a timestamp, such as `20261223T074500.123Z`. */
   readonly id: string;
@@ -84,7 +84,7 @@ export interface Backup {
   readonly newBytes: number;
   /** The number of users, or -1 if the backup does not include account data. */
   readonly users: number;
-  /** The end position of the message log. Only versions up to 0.3.0 read it. */
+  /** The end position of the message log. */
   readonly logEnd: { readonly segment: number; readonly offset: number };
   /** The parts of the file list (one BackupFile per line). */
   readonly list: readonly string[];
@@ -96,7 +96,7 @@ export interface Backup {
   readonly missingFiles?: number;
   /** The names of the settings that placed the database and files outside the data directory. Absent up to 0.4.0. */
   readonly storageSettings?: readonly string[];
-  /** Absent up to 0.4.0. A node with that version contributes no spans. */
+  /** Absent up to 0.4.0. */
   readonly logSpans?: readonly LogSpan[];
   /** True if the settings exclude uploaded files. */
   readonly omitsFiles?: boolean;

@@ -64,7 +64,7 @@ export class SplitWatch {
     for (const peer of this.#peers) {
       const read = async (value: string): Promise<boolean> =>
         (await getCalls(peer).readStoreProbe({ store, value })).found;
-      // Skips a node that is down, lacks this store or runs an earlier version, before anything is written.
+      // Skips a node that is down or lacks this store, before anything is written.
       if ((await read(PING_VALUE).catch(() => undefined)) === undefined) continue;
       // A failover between the write and the read can lose one value.
       if (!(await isVisible(probe, read)) && !(await isVisible(probe, read))) return peer;

@@ -37,7 +37,7 @@ export interface UserGroupStore {
   list(userGroupIds?: readonly string[]): Promise<readonly UserGroup[]>;
   /**
    * Returns the group's ID. Rejects with BAD_FIELD, BAD_TEXT, USERNAME_TAKEN, USER_UNKNOWN (including guests, bots and
-   * application users), QUOTA_EXCEEDED, or FEATURE_DISABLED during an upgrade.
+   * application users) or QUOTA_EXCEEDED.
    */
   create(group: NewUserGroup): Promise<string>;
   update(change: UserGroupChange): Promise<void>;

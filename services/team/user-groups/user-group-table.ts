@@ -31,7 +31,6 @@ interface UserGroupTableDependencies {
   readonly database: Database;
   /** The cipher of account names. */
   readonly cipher: FieldCipher;
-  readonly areNodesUpgraded: () => Promise<boolean>;
   readonly clock: Clock;
 }
 
@@ -108,7 +107,6 @@ export class UserGroupTable implements UserGroupStore {
   async create({ userIds, replace, ...given }: NewUserGroup): Promise<string> {
     const profile = rules.checkProfile(given);
     rules.checkUserIds({ userIds });
-    await this.#requireUpgrade();
     return this.#transact(async (session) => {
       const [existing] = await session.run('select * from user_groups where handle_key = $1', [
         hashUsername(this.#deps.cipher, profile.handle),
@@ -177,17 +175,6 @@ export class UserGroupTable implements UserGroupStore {
       }
       return changes;
     });
-  }
-
-  /** Older nodes cannot decode an edit that mentions a group. Without a group, no message contains such a mention. */
-  async #requireUpgrade(): Promise<void> {
-    const { database, areNodesUpgraded } = this.#deps;
-    const any = { name: 'user_groups_any', text: 'select from user_groups limit 1', isRead: true };
-    if ((await database.query(any, [])).length > 0 || (await areNodesUpgraded())) return;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'the first user group requires every node to be running and upgraded: finish the upgrade, and try again',
-    );
   }
 
   #transact<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {

@@ -31,7 +31,7 @@ export async function createOutageSubject({
   const readLog = async (session: Caller) =>
     toLoggedState({ open: log.open(), revokedSessions: log.revokedSessions() }, session);
   const node = await bench.createNodeOnPool(stores, {}, undefined, {
-    addsOutageClaims: () => true,
+    addsOutageClaims: true,
     isRevokedInLog: async (session) => (await readLog(session)) === 'revoked',
   });
   const { identity, clock } = node;
@@ -65,7 +65,6 @@ type Subject = Awaited<ReturnType<typeof createOutageSubject>>;
 /** During an outage, anyone can start a DM with an erased user's ID. */
 async function eraseAndMessage({ log, tokens, revokeInLog }: Subject): Promise<void> {
   const broker = {
-    requireLevel: async () => undefined,
     hasQuarantinedCommands: async () => false,
     propose: async (bytes: Uint8Array) => {
       const command = decodeCommand(bytes);

@@ -51,7 +51,6 @@ describe('the accounts service and the admin commands', () => {
       audit: new AuditWriter({ clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER }),
       propagateContact: () => Promise.resolve(),
       chats: () => undefined,
-      areNodesUpgraded: () => Promise.resolve(true),
     });
 
   const parley = (...args: string[]): CliResult => parleyWith({}, ...args);

@@ -48,7 +48,6 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       ...{ onRevoked: () => undefined, clearFailures: () => undefined, erasedMs: 1000 },
       mailer: { send: async (email) => void (await whileSending(), sent.push(email)) },
       publicUrl: 'https://chat.example',
-      supportsClaimQueue: async () => true,
     });
     ({ userId } = await importAnn({ email: EMAIL, title: 'CTO' }));
   });

@@ -151,8 +151,6 @@ export class IdentityFixture {
     const identity = await Identity.open({
       ...outages,
       applications,
-      supportsProviderLocks: () => Promise.resolve(true),
-      supportsAppUsers: () => Promise.resolve(true),
       stores,
       passwords: this.passwords,
       keyWrap: createSecretWrap(secret),

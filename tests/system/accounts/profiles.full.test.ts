@@ -2,25 +2,17 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { describe, it } from 'mocha';
-import pg from 'pg';
 import { Database } from '../../../platform/database/database.ts';
 import { USER_WORDS } from '../../../platform/database/migrations/0002-user-words.ts';
 import { SEARCH } from '../../../services/accounts/identity/users/pg-accounts.ts';
 import { buildSearchValues } from '../../../services/accounts/identity/profiles/pg-user-words.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { newUserId } from '../../../services/accounts/identity/new-ids.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
 
-/** Runs `text` in a transaction and holds its locks until the returned function is called, which commits it. */
-async function holdLocks(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
-  const client = new pg.Client('url' in target ? target.url : target);
-  client.on('error', () => undefined);
-  await client.connect();
-  await client.query(`begin; ${text}`);
-  return () => client.query('commit').then(() => client.end());
-}
+/** Recreates the words that the schema migration derives from the names of version 0.1.0. */
+const INSERT_OLD_WORDS = USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into'));
 
 describe('profiles on PostgreSQL', () => {
   const fixture = useFreshIdentity();
@@ -288,15 +280,14 @@ describe('profiles on PostgreSQL', () => {
 
   it('are searched with index range scans, regardless of the number of users', async () => {
     const many = await fixture.bench.createDatabase();
-    const { identity, stores } = await fixture.bench.createNode(many);
+    const { identity } = await fixture.bench.createNode(many);
     await fixture.bench.query(
       many,
       `insert into users select gen_random_uuid(), 'user' || n, '', 'person', 'Person ' || n,
-          '', null, '', 'online', '', 'all', 'all', now(), now(),
+          'user' || n || ' person ' || n, null, '', 'online', '', 'all', 'all', now(), now(),
           null, null, 1 from generate_series(1, 2000) as n`,
     );
-    await stores.runBackfills(new AbortController().signal);
-    await fixture.bench.query(many, 'analyze users; analyze user_words');
+    await fixture.bench.query(many, `${INSERT_OLD_WORDS}; analyze users; analyze user_words`);
     const values = [...buildSearchValues('person 4', 50), false].map((value) =>
       Array.isArray(value) ? `array['${value.join("','")}']` : `'${String(value)}'`,
     );
@@ -324,7 +315,7 @@ describe('profiles on PostgreSQL', () => {
     }
   });
 
-  it('are searchable for migrated accounts as for new ones, even if a process was killed during the migration', async () => {
+  it('are searchable for migrated accounts as for new ones', async () => {
     const old = await fixture.bench.createDatabase();
     const { identity, stores } = await fixture.bench.createNode(old);
     const request = { username: 'wei_1', password: PASSWORD, displayName: "王小明 O'Neill" };
@@ -335,75 +326,18 @@ describe('profiles on PostgreSQL', () => {
           'old' || n || ' łukasz ' || n, null, '', 'online', '', 'all', 'all', now(), now(),
           null, null, 1 from generate_series(1, 1200) as n`,
     );
-    const words = (): Promise<unknown> =>
-      fixture.bench.query(
-        old,
-        "select word from user_words join users using (user_id) where username = 'wei_1' order by word",
-      );
-    const kept = await words();
-    // Recreate the state that the previous version left behind.
-    const before = USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into'));
-    await fixture.bench.query(old, `delete from user_words; ${before}`);
-    assert.notDeepEqual(await words(), kept);
+    await fixture.bench.query(old, `delete from user_words; ${INSERT_OLD_WORDS}`);
     const find = async (query: string): Promise<number> =>
       (await identity.searchUsers(toCaller(tokens), { query })).length;
     assert.deepEqual(
       [await find('小明'), await find('oneill'), await find('lukasz 1200')],
       [1, 0, 0],
     );
-    const killed = new AbortController();
-    const position = async (): Promise<Record<string, unknown> | undefined> =>
-      (await fixture.bench.query(old, 'select position, finished_at from backfills'))[0];
-    // The last batch blocks on this row, so the backfill cannot finish before it is killed.
-    const release = await holdLocks(
-      old,
-      'select from users order by user_id desc limit 1 for update',
-    );
-    const first = stores.runBackfills(killed.signal);
-    while ((await position()) === undefined);
-    killed.abort();
-    await first;
-    await release();
-    assert.equal((await position())?.['finished_at'], null);
-    // The database may hold on to the killed process's lock for a short time.
-    while ((await position())?.['finished_at'] === null)
-      await Promise.all([1, 2].map(() => stores.runBackfills(new AbortController().signal)));
-    assert.deepEqual(await words(), kept);
+    await stores.beginNameEncryption();
+    await stores.encryptNames(new AbortController().signal);
     assert.deepEqual(
       [await find('小明'), await find('oneill'), await find('lukasz 1200')],
       [1, 1, 1],
-    );
-  });
-
-  it('keep a name that changes during the migration of old accounts, even if a connection drops', async () => {
-    const old = await fixture.bench.createDatabase();
-    const { identity, stores } = await fixture.bench.createNode(old);
-    const names = { username: 'wei_1', displayName: 'Łukasz' };
-    await identity.signUp({ ...names, password: PASSWORD }, CLIENT_ORIGIN);
-    const commit = await holdLocks(
-      old,
-      `update users set display_name = 'Nora', search_text = 'wei_1 nora', version = version + 1;
-        delete from user_words where word = 'lukasz'; insert into user_words select user_id, 'nora' from users`,
-    );
-    const atWork = (what: string): Promise<Record<string, unknown>[]> =>
-      fixture.bench.query(
-        old,
-        `select pid from pg_stat_activity where state = 'active' and ${what}`,
-      );
-    const began = async (what: string): Promise<unknown> => {
-      for (;;) for (const { pid } of await atWork(what)) return pid;
-    };
-    const caughtUp = stores.runBackfills(new AbortController().signal);
-    const waits = "wait_event_type = 'Lock'";
-    const broken = String(await began(waits));
-    await fixture.bench.query(old, `select pg_terminate_backend(${broken})`);
-    await began(`${waits} and pid <> ${broken}`);
-    await Promise.all([commit(), caughtUp]);
-    const found =
-      'select search_text, word from users join user_words using (user_id) order by word';
-    assert.deepEqual(
-      (await fixture.bench.query(old, found)).map((row) => [row['search_text'], row['word']]),
-      ['1', 'nora', 'wei1'].map((word) => ['wei_1 nora', word]),
     );
   });
 

@@ -28,7 +28,7 @@ const ADA: ProviderUser = {
 describe('accounts from an identity provider', () => {
   const fresh = useFreshIdentity();
   const given: string[] = [];
-  const accounts = (rules: Partial<ProviderRules> = {}, isUpgraded = true): ProviderAccounts =>
+  const accounts = (rules: Partial<ProviderRules> = {}): ProviderAccounts =>
     new ProviderAccounts({
       accounts: fresh.stores.accounts,
       store: fresh.stores.signIn,
@@ -45,7 +45,6 @@ describe('accounts from an identity provider', () => {
       revokeSessions: () => Promise.resolve(0),
       removeKeyHolders: () => Promise.resolve(),
       onSessionsRevoked: () => undefined,
-      supportsProviderLocks: () => Promise.resolve(isUpgraded),
       rules: {
         signup: 'open',
         publicUrl: '',
@@ -270,12 +269,10 @@ describe('accounts from an identity provider', () => {
     assert.equal((await accounts().resolveAccount(ADA, '')).role, '');
   });
 
-  it('are locked only after the upgrade is finished', async () => {
+  it('are locked when their user is rejected', async () => {
     const { userId } = await accounts().resolveAccount(ADA, '');
-    for (const isUpgraded of [false, true]) {
-      await accounts({ oidcRequiredGroup: 'others' }, isUpgraded).revokeIfRejected(ADA);
-      assert.equal(await fresh.stores.providerLinks.isLocked(userId), isUpgraded);
-    }
+    await accounts({ oidcRequiredGroup: 'others' }).revokeIfRejected(ADA);
+    assert.equal(await fresh.stores.providerLinks.isLocked(userId), true);
   });
 
   it('leave a disabled account unlinked and unchanged', async () => {

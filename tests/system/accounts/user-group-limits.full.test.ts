@@ -14,7 +14,6 @@ describe('the limits of user groups', () => {
   const fixture = new IdentityFixture();
   let node: Node;
   let table: UserGroupTable;
-  let isUpgraded = true;
 
   before(() => fixture.start());
   after(() => fixture.stop());
@@ -23,9 +22,7 @@ describe('the limits of user groups', () => {
     node = await fixture.createNode(await fixture.createDatabase());
     await node.stores.beginNameEncryption();
     const { database, cipher } = node.stores;
-    isUpgraded = true;
-    const areNodesUpgraded = async (): Promise<boolean> => isUpgraded;
-    table = new UserGroupTable({ database, cipher, clock: node.clock, areNodesUpgraded });
+    table = new UserGroupTable({ database, cipher, clock: node.clock });
   });
 
   async function createUser(username: string): Promise<string> {
@@ -36,16 +33,6 @@ describe('the limits of user groups', () => {
 
   const countSuccesses = async (...attempts: Promise<unknown>[]): Promise<number> =>
     (await Promise.allSettled(attempts)).filter(({ status }) => status === 'fulfilled').length;
-
-  it('delay the first group until every node is upgraded', async () => {
-    isUpgraded = false;
-    await assert.rejects(table.create({ ...EMPTY, handle: 'ops' }), { reason: 'FEATURE_DISABLED' });
-    isUpgraded = true;
-    await table.create({ ...EMPTY, handle: 'ops' });
-    // An unreachable node must not block later changes.
-    isUpgraded = false;
-    await table.create({ ...EMPTY, handle: 'dev' });
-  });
 
   it('reject a handle that a rename in flight takes', async () => {
     const { database, cipher } = node.stores;

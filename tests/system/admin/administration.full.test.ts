@@ -3,7 +3,7 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { encodeId, newId } from '../../../core/ids.ts';
+import { newId } from '../../../core/ids.ts';
 import { Administration } from '../../../services/accounts/identity/users/administration.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
 import { toCaller } from '../accounts/identity-fixture.ts';
@@ -14,10 +14,8 @@ const ALL = { after: '', limit: 0 };
 describe('account administration on PostgreSQL', () => {
   const fixture = useFreshIdentity();
   let administration: Administration;
-  let isUpgraded = false;
 
   beforeEach(() => {
-    isUpgraded = false;
     const { clock, identity, revoked } = fixture.node;
     administration = new Administration({
       stores: fixture.stores,
@@ -28,18 +26,7 @@ describe('account administration on PostgreSQL', () => {
       erasedMs: 28 * 24 * 3_600_000,
       mailer: undefined,
       publicUrl: '',
-      supportsGroupCodes: () => Promise.resolve(isUpgraded),
     });
-  });
-
-  it('creates no link into a group while an older node would ignore its revocation', async () => {
-    const groupCode = `${encodeId('cnv', new Uint8Array(16).fill(0x80)).slice(4)}${'0'.repeat(13)}`;
-    const mail = { emails: ['gran@example.org'], allowPartial: false, language: 'en', groupCode };
-    await assert.rejects(administration.createInvite(1, { groupCode }), /finish the upgrade/);
-    await assert.rejects(administration.invitations.mail(mail), /finish the upgrade/);
-    await administration.createInvite(1, { groupCode: '' });
-    isUpgraded = true;
-    assert.ok((await administration.createInvite(1, { groupCode })).code.endsWith(groupCode));
   });
 
   const logIn = (username: string, password: string): Promise<unknown> =>

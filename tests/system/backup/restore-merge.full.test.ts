@@ -436,7 +436,6 @@ describe('accounts and files in backups and restores', () => {
         ...{ stores: live.stores, passwords: fixture.passwords, clock: live.clock },
         ...{ onRevoked: () => undefined, clearFailures: () => undefined, erasedMs: 1000 },
         ...{ mailer: { send: async () => undefined }, publicUrl: 'https://chat.example' },
-        supportsClaimQueue: async () => true,
       });
     const people = ['new', 'old'].map((name) => ({
       ...{ key: name, username: name, displayName: name, email: `${name}@example.org` },
@@ -580,7 +579,6 @@ describe('accounts and files in backups and restores', () => {
         database: live.stores.database,
         cipher: live.stores.cipher,
         clock: live.clock,
-        areNodesUpgraded: async () => true,
       });
     const put = (handle: string, userId: string): Promise<string> =>
       table().create({ handle, name: '', ssoGroup: '', userIds: [userId], replace: true });

@@ -45,7 +45,6 @@ describe('unreferenced files (R033)', () => {
   let uses: ReferenceTracker;
   let ana = '';
   let names: NameEncryption;
-  let isUpgraded = false;
   let isHeld = false;
   let picture = '';
 
@@ -63,9 +62,8 @@ describe('unreferenced files (R033)', () => {
     nowMs = Date.now();
     ana = (await fixture.signUp('ana')).user.userId;
     const key = new Uint8Array(32);
-    isUpgraded = false;
     await database.query({ name: 'unmark', text: 'delete from backfills' }, []);
-    names = new NameEncryption(database, key, async () => isUpgraded);
+    names = new NameEncryption(database, key);
     tables = new MediaTables(database, names);
     const parts = {
       tables,
@@ -378,23 +376,19 @@ describe('unreferenced files (R033)', () => {
     assert.equal(await isThere(file, 2 * DAY), false);
   });
 
-  it('keep plaintext names while older nodes run, and get encrypted names afterwards', async () => {
+  it('get encrypted names, also if version 0.2.0 stored them as plaintext', async () => {
     const { signal } = new AbortController();
     const stored = async (): Promise<string> =>
       JSON.stringify(await database.query({ name: 'all', text: 'select * from media' }, []));
-    const old = await upload('diagnosis.pdf');
-    await names.backfill(signal);
-    assert.match(await stored(), /"name":"diagnosis.pdf"/);
-    isUpgraded = true;
+    const old = await upload('');
+    await database.query({ name: 'old', text: `update media set name = 'diagnosis.pdf'` }, []);
+    assert.equal((await media.showMedia(old, [])).name, 'diagnosis.pdf');
     const fresh = await upload('salaries ü.xlsx');
     assert.doesNotMatch(await stored(), /salaries/);
     assert.equal(await names.backfill(signal), false);
     assert.doesNotMatch(await stored(), /diagnosis/);
     assert.equal((await media.showMedia(old, [])).name, 'diagnosis.pdf');
     assert.equal((await media.showMedia(fresh, [])).name, 'salaries ü.xlsx');
-    const restarted = new NameEncryption(database, new Uint8Array(32), async () => false);
-    const [plaintext] = await restarted.encode(toStorageKey(old), 'later.txt');
-    assert.equal(plaintext, '', 'an unavailable node does not turn encryption off');
   });
 
   let held: { item: MediaClaim; lease?: { renew(): Promise<unknown> } | undefined };

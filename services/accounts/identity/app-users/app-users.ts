@@ -46,7 +46,6 @@ interface AppUsersOptions {
   readonly eraser: AccountEraser;
   readonly clock: Clock;
   readonly settings: SessionLimits;
-  readonly supportsAppUsers: () => Promise<boolean>;
 }
 
 const DEVICES_MAX = 50;
@@ -56,7 +55,6 @@ const ATTEMPTS_MAX = 3;
 
 export class AppUsers {
   readonly #options: AppUsersOptions;
-  #isPrepared = false;
 
   constructor(options: AppUsersOptions) {
     this.#options = options;
@@ -107,7 +105,6 @@ export class AppUsers {
     patches: ReadonlyMap<string, AppUserPatch>,
   ): Promise<ReadonlyMap<string, AppUser | ParleyError>> {
     const { stores, sessions, clock } = this.#options;
-    await this.#prepare();
     const done = new Map<string, AppUser>();
     const finish = (users: readonly AppUser[]): void =>
       users.forEach((user) => done.set(user.external.id, user));
@@ -294,16 +291,6 @@ export class AppUsers {
       await sessions.revoke({ userId, deviceId });
       await stores.devices.removeDevice(userId, deviceId);
     }
-  }
-
-  async #prepare(): Promise<void> {
-    const { stores, supportsAppUsers } = this.#options;
-    this.#isPrepared ||= await stores.appUsers.prepare(supportsAppUsers);
-    if (this.#isPrepared) return;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'application users require every node to run this version: start all nodes and finish the upgrade',
-    );
   }
 }
 

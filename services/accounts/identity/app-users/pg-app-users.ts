@@ -24,7 +24,6 @@ import type { NameEncryption } from '../users/name-encryption.ts';
 import { ACCOUNT_COLUMNS, toAccount } from '../users/pg-accounts.ts';
 import { PgAppUserIndex, selectNonce } from './pg-app-user-index.ts';
 import { SESSION_COLUMNS, toSession } from '../sessions/pg-sessions.ts';
-import { isPushEncryptionOn } from '../sessions/push-columns.ts';
 
 /**
  * PostgreSQL plans an unnamed statement on every call. A plan cached while the table was small would compare each row
@@ -144,14 +143,6 @@ export class PgAppUsers {
     this.#database = database;
     this.#encryption = encryption;
     this.#index = new PgAppUserIndex(database, encryption.sealer);
-  }
-
-  /** Returns false while older nodes may be running. They would neither restrict these users nor erase their data. */
-  async prepare(areNodesUpgraded: () => Promise<boolean>): Promise<boolean> {
-    // Push token encryption starts at the same feature level, and its marker can be read even while a node is down.
-    if (!(await isPushEncryptionOn(this.#database)) && !(await areNodesUpgraded())) return false;
-    await this.#encryption.enable();
-    return true;
   }
 
   async find(

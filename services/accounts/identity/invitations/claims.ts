@@ -115,7 +115,6 @@ export class Claims {
     const { invitations } = this.#options;
     invitations.requireMailer();
     const userIds = new Set(parseUserIds(request.userIds));
-    await invitations.requireUpgrade();
     const sender = await invitations.describeSender(request);
     const options = { mailedBeforeMs: this.#getMailedBeforeMs(request), isLeased: false };
     let count = 0;
@@ -137,7 +136,6 @@ export class Claims {
   /** Records that each address belongs to its user. Returns the number of confirmed addresses. */
   async confirm(ids: readonly string[]): Promise<number> {
     const userIds = parseUserIds(ids);
-    await this.#options.invitations.requireUpgrade();
     return this.#options.store.confirm(userIds);
   }
 

@@ -20,9 +20,6 @@ export interface InvitationsOptions {
   readonly clock: Clock;
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;
-  /** Undefined if no server is running. */
-  readonly supportsClaimQueue?: () => Promise<boolean>;
-  readonly supportsGroupCodes?: () => Promise<boolean>;
 }
 
 export interface MailWording {
@@ -56,8 +53,6 @@ const QUEUE_FULL = `${QUEUED_INVITES_MAX} invitations are waiting to be sent: tr
 
 export class Invitations {
   readonly #options: InvitationsOptions;
-  #isUpgraded = false;
-  #hasGroupCodes = false;
   #prefersImported = true;
 
   constructor(options: InvitationsOptions) {
@@ -73,7 +68,6 @@ export class Invitations {
     await this.checkGroupCode(request);
     this.requireMailer();
     checkTerms(request);
-    if (request.queue === true) await this.requireUpgrade();
     const addresses = parseAddressList(request.emails.join('\n'));
     if (addresses.length === 0 || addresses.length > INVITES_MAX)
       throw fieldError('emails', `provide 1 to ${INVITES_MAX} addresses`);
@@ -133,20 +127,9 @@ export class Invitations {
     );
   }
 
-  /** Rejects until every node supports the queue. */
-  async requireUpgrade(): Promise<void> {
-    this.#isUpgraded ||= (await this.#options.supportsClaimQueue?.()) === true;
-    if (!this.#isUpgraded) throw upgradeRequiredError();
-  }
-
-  /**
-   * Rejects a link into a group until every node checks both of its parts. Also rejects a group invitation that another
-   * link uses, because revoking one link would end the other.
-   */
+  /** Rejects a group invitation that another link uses, because revoking one link would end the other. */
   async checkGroupCode({ groupCode }: InviteTerms = {}): Promise<void> {
     if (!groupCode) return;
-    this.#hasGroupCodes ||= (await this.#options.supportsGroupCodes?.()) === true;
-    if (!this.#hasGroupCodes) throw upgradeRequiredError();
     if ((await this.#options.stores.inviteQueue.isRevoked(deriveInviteId(groupCode))) !== undefined)
       throw fieldError('groupCode', 'another invitation uses this group link: create a new link');
   }
@@ -202,13 +185,6 @@ export async function createSignupCode(
   const codeHash = hashInviteCode(code);
   await stores.inviteQueue.insert({ ...terms, codeHash, uses, timeMs: clock.nowMs() });
   return code;
-}
-
-function upgradeRequiredError(): ParleyError {
-  return new ParleyError(
-    'FEATURE_DISABLED',
-    'every node must be running this version: start the server or finish the upgrade, and check "parley node list"',
-  );
 }
 
 function checkTerms({ ttlMs = 0 }: InviteTerms): void {

@@ -83,8 +83,8 @@ export class Vaults {
   }
 
   /**
-   * SDKs up to 0.6.0 overwrite `packages` even if another device has just encrypted it with a newer key, which would
-   * destroy the private keys of published key packages. If the entry changes after this check, the write fails anyway.
+   * Overwriting `packages` after another device has encrypted it with a newer key would destroy the private keys of
+   * published key packages. If the entry changes after this check, the write fails anyway.
    */
   async #checkKeyIsCurrent(caller: Caller, { name, sealed }: VaultEntry): Promise<void> {
     const [stored] = (await this.get(caller, { names: [name], prefix: '', pageToken: '' })).entries;

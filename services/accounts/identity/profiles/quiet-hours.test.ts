@@ -9,7 +9,7 @@ const SUNDAY = { weekday: 7, from: '00:00', to: '24:00' };
 const WEEKLY = '22:00 07:00 Europe/Berlin ,,,,,,000140';
 
 describe('stored quiet hours', () => {
-  it('are one string that starts with the range that older versions read', () => {
+  it('are one string that starts with the range', () => {
     assert.equal(patchQuietHours('', { quietHours: NIGHT }), '22:00 07:00 Europe/Berlin');
     assert.equal(patchQuietHours('', { quietHours: NIGHT, quietDays: [SUNDAY] }), WEEKLY);
     assert.deepEqual([parseQuietHours(WEEKLY), parseQuietDays(WEEKLY)], [NIGHT, [SUNDAY]]);

@@ -1,6 +1,6 @@
 /**
  * Converts a user's quiet hours between the input format and the single string that is stored in the database:
- * `FROM TO ZONE`, optionally followed by ` DAYS`. Older versions read only the first three parts.
+ * `FROM TO ZONE`, optionally followed by ` DAYS`. Rows from earlier versions have only the first three parts.
  *
  * DAYS has seven comma-separated entries, starting with Monday. An entry is empty, or holds its start and end in minutes
  * as three base-36 digits each, so that a full week fits the column's 100 characters.

@@ -83,7 +83,7 @@ export class ServiceTokens {
   async verify(token: string): Promise<ServiceToken> {
     const { serviceTokens: store } = this.#stores;
     let found = TEXT.test(token) ? await store.find(hashToken(token)) : undefined;
-    // An older node can create a token after this node's backfill.
+    // The background conversion may not have reached this token yet.
     if (found?.isUnattributed === true && found.application === BUILT_IN) {
       await attributeToken(this.#stores, found);
       found = await store.get(found.tokenId);

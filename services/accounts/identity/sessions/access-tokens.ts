@@ -13,7 +13,7 @@ export const ACCESS_TOKEN_AUDIENCE = 'parley';
 export interface AccessClaims extends Caller {
   /** Scopes, separated by spaces. */
   readonly scope: string;
-  /** An application user's role when the token was issued. Older versions omit it. */
+  /** An application user's role when the token was issued. */
   readonly appRole?: string;
   /** Set if the token was issued without the database. */
   readonly isOutageToken?: true;

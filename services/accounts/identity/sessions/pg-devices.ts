@@ -9,7 +9,6 @@ import {
   CLEAR_PUSH,
   encryptPushColumns,
   buildTokenCondition,
-  isPushEncryptionOn,
   PUSH_SESSION,
   hashPushToken,
   readPushToken,
@@ -109,7 +108,6 @@ export class PgDevices {
     const { sealer } = this.#encryption;
     const id = toUuid('dev', row.deviceId);
     const { provider = '', preview = '', token = '', sessionId } = row.push ?? {};
-    const isEncrypted = token !== '' && (await isPushEncryptionOn(this.#database));
     const [written] = await this.#database.query(UPDATE, [
       id,
       toUuid('usr', row.userId),
@@ -119,7 +117,7 @@ export class PgDevices {
       provider,
       preview,
       sessionId === undefined ? null : toUuid('ses', sessionId),
-      ...(isEncrypted ? encryptPushColumns(sealer, id, token) : [token, null, null]),
+      ...(token === '' ? ['', null, null] : encryptPushColumns(sealer, id, token)),
       ...hashPushToken(sealer, token),
     ]);
     return written === undefined ? undefined : this.#toDevice(written);

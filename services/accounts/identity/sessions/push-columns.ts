@@ -1,16 +1,15 @@
 /**
- * Defines how push registrations are stored in `devices`. The token is stored as plain text in `push_token` as long as
- * older nodes may need to read it. After that, it is stored encrypted in `push_sealed`. A row in `backfills` switches
- * all nodes to the encrypted form.
+ * Defines how push registrations are stored in `devices`. The token is encrypted in `push_sealed`. Versions up to 0.2.0
+ * stored it as plain text in `push_token`, which is read until the row is converted.
  */
 import { createHash } from 'node:crypto';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
+import type { Row } from '../../../../platform/database/database.ts';
 import { readText } from '../../../../platform/database/rows.ts';
 
 /**
- * The session that registered the token of device `d`. Null if the row was last written by an older version, because
- * older versions increment `version` without updating the session.
+ * The session that registered the token of device `d`. Null if the row was last written by version 0.2.0 or
+ * earlier, which incremented `version` without updating the session.
  */
 export const PUSH_SESSION =
   'case when d.push_session_version = d.version then d.push_session_id end';
@@ -18,26 +17,6 @@ export const PUSH_SESSION =
 /** The SQL assignments that clear a push registration. */
 export const CLEAR_PUSH = `push_provider = '', push_token = '', push_sealed = null, push_hash = null,
   version = version + 1`;
-
-const BEGIN: Statement = {
-  name: 'push_encryption_begin',
-  text: `insert into backfills (name, position, finished_at)
-    values ('sealed push tokens', '00000000-0000-0000-0000-000000000000', now())
-    on conflict (name) do nothing`,
-};
-const IS_ON: Statement = {
-  name: 'push_encryption_read',
-  text: "select 1 from backfills where name = 'sealed push tokens'",
-  isRead: true,
-};
-
-export async function beginPushEncryption(database: Database): Promise<void> {
-  await database.query(BEGIN, []);
-}
-
-export async function isPushEncryptionOn(database: Database): Promise<boolean> {
-  return (await database.query(IS_ON, [])).length > 0;
-}
 
 /** Returns the values for `push_token`, `push_sealed` and `push_hash`. `deviceId` is a UUID. */
 export function encryptPushColumns(

@@ -28,7 +28,7 @@ export type SessionLimits = Pick<
 
 export interface SessionOutageOptions {
   /** Whether new refresh tokens also work during a database outage. */
-  readonly addsOutageClaims?: (() => boolean) | undefined;
+  readonly addsOutageClaims?: boolean | undefined;
   /** Rejects if the account log cannot be read. Without it, a token that is ahead of the database is invalid. */
   readonly isRevokedInLog?: ((session: Caller) => Promise<boolean>) | undefined;
 }
@@ -308,7 +308,7 @@ export class Sessions {
     return {
       accessToken: issuer.issue({ userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs }),
       refreshToken:
-        this.#options.addsOutageClaims?.() === true
+        this.#options.addsOutageClaims === true
           ? refreshTokens.addClaims(token, { userId, deviceId, scope, appRole, untilMs })
           : token,
       expiresInMs: ttlMs,

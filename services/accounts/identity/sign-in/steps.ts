@@ -24,7 +24,6 @@ export interface SignupStep {
   readonly account: Pick<AccountRow, 'username' | 'displayName' | 'passwordHash'>;
   readonly inviteCode: string;
   readonly email: string;
-  /** Absent if an older version started the step. */
   readonly language?: string;
   readonly code: string;
 }

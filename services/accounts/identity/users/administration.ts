@@ -27,11 +27,7 @@ import { parseCommands } from '../bots/bot-commands.ts';
 import { Bots } from '../bots/bots.ts';
 import { Claims, type ClaimsOptions } from '../invitations/claims.ts';
 import type { Revocation, ServiceToken } from '../contract.ts';
-import {
-  createSignupCode,
-  Invitations,
-  type InvitationsOptions,
-} from '../invitations/invitations.ts';
+import { createSignupCode, Invitations } from '../invitations/invitations.ts';
 import {
   importUsers,
   matchUsers,
@@ -53,9 +49,7 @@ import { ServiceTokens } from '../service-tokens/service-tokens.ts';
 import { attributeToken } from '../service-tokens/token-creators.ts';
 import { checkName, checkPassword, checkFreeText, foldName } from '../text-rules.ts';
 
-interface AdministrationOptions
-  extends Pick<ClaimsOptions, 'passwordsOff' | 'ssoLink'>,
-    Pick<InvitationsOptions, 'supportsClaimQueue' | 'supportsGroupCodes'> {
+interface AdministrationOptions extends Pick<ClaimsOptions, 'passwordsOff' | 'ssoLink'> {
   readonly stores: PgStores;
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;

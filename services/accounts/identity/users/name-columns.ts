@@ -58,7 +58,7 @@ export function encryptNames(sealer: FieldCipher, userId: string, names: Profile
   return sealer.seal(getNamesContext(userId), { username, displayName, pictureUrl, statusText });
 }
 
-/** Stores the status text too, so that `readDetails` notices when an older node has replaced the status. */
+/** Stores the status text too, so that `readDetails` notices a stored status that a version without details has replaced. */
 export function encryptDetails(
   sealer: FieldCipher,
   userId: string,

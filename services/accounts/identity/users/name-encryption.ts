@@ -1,6 +1,6 @@
 /**
- * Names in the database are stored either encrypted at rest or, as in earlier versions, in plain text. Encryption
- * starts once all nodes support it. A database row signals the switch to all nodes. Existing rows are converted in the
+ * Names in the database are stored either encrypted at rest or, as in earlier versions, in plain text. A database
+ * row signals the switch to all nodes. Existing rows are converted in the
  * background (encrypt-rows.ts), and both forms are readable in the meantime.
  */
 import { randomBytes } from 'node:crypto';

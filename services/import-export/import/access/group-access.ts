@@ -2,7 +2,6 @@
 import type { NameReservations } from '../../../../api/conversations/channel-names.ts';
 import { proposeWithName } from '../../../../api/runtime/propose-with-name.ts';
 import { badField } from '../../../../api/validation/field-errors.ts';
-import { FEATURE_LEVEL } from '../../../../broker/conversation/features.ts';
 import { EMPTY } from '../../../../core/bytes.ts';
 import {
   COMMAND_KIND,
@@ -198,7 +197,6 @@ export async function updateImportedGroup(
   const key = parseId('cnv', conversationId, 'conversationId');
   const conversation = await openLog(broker, key);
   checkImported(key, request, { conversation }, 'conversationId');
-  await broker.requireLevel(key, FEATURE_LEVEL.hardening);
   const propose = (nameClaim?: NameClaim): Promise<unknown> => {
     const command = encodeCommand({
       ...{ kind: COMMAND_KIND.updateConversation, timeMs: 0, key, caller: NO_ID, ifVersion: 0 },
@@ -235,7 +233,6 @@ export async function narrowImportedGroup(
   const key = parseId('cnv', request.conversationId, 'conversationId');
   const state = { conversation: await openLog(broker, key) };
   checkImported(key, request, state, 'conversationId');
-  await broker.requireLevel(key, FEATURE_LEVEL.hardening);
   const header = { timeMs: 0, key, caller: SYSTEM_USER };
   const propose = (fields: Exclude<Command, SendCommand>): Promise<unknown> => {
     const command = encodeCommand(fields);

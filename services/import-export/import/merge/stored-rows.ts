@@ -51,14 +51,8 @@ export async function* readRows(
       sequence = rows.at(-1)?.sequence ?? through;
     }
   } catch (thrown) {
-    const { reason } = toParleyError(thrown);
-    if (reason === 'CURSOR_TRUNCATED')
-      throw new ParleyError('OVERLOADED', 'retention is deleting these messages: try again');
-    if (reason !== 'PROTOCOL_UNSUPPORTED') throw thrown;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'an older node cannot report which messages retention has deleted: upgrade every node, then import again',
-    );
+    if (toParleyError(thrown).reason !== 'CURSOR_TRUNCATED') throw thrown;
+    throw new ParleyError('OVERLOADED', 'retention is deleting these messages: try again');
   }
 }
 

@@ -1,10 +1,8 @@
 /**
- * Converts the group DMs that earlier releases imported as ordinary groups. It visits each user's conversations once
- * after the upgrade has finished. Every step is idempotent, so nodes may repeat each other's work.
+ * Converts the group DMs that earlier releases imported as ordinary groups. It visits each user's conversations once.
+ * Every step is idempotent, so nodes may repeat each other's work.
  */
-import { FEATURE_LEVEL } from '../../../../broker/conversation/features.ts';
 import type { Timers } from '../../../../core/clock.ts';
-import { commandKey } from '../../../../core/commands/command.ts';
 import { toParleyError, type ParleyError } from '../../../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../../../core/rules/group-dm.ts';
 import { encodeUuid, ID_BYTES, parseId, encodeId } from '../../../../core/ids.ts';
@@ -89,7 +87,7 @@ export class GroupDmBackfill extends Job {
       return this.#failed.size > 0 ? MINUTE : Infinity;
     } catch (thrown) {
       const { reason } = toParleyError(thrown);
-      if (reason === 'FEATURE_DISABLED' || reason === 'SHARD_UNAVAILABLE') return RETRY_MS;
+      if (reason === 'SHARD_UNAVAILABLE') return RETRY_MS;
       throw thrown;
     }
   }
@@ -104,7 +102,6 @@ export class GroupDmBackfill extends Job {
       if (saved?.['is_finished'] === true) return false;
       this.#position = saved === undefined ? encodeUuid(FIRST_KEY) : readText(saved, 'position');
     }
-    await broker.requireLevel(FIRST_KEY, FEATURE_LEVEL.groupDms);
     const rows = await database.query(LIST_USERS, [this.#position]);
     for (const userId of rows.map((row) => readUserId(row))) {
       for (const key of await broker.listConversations(parseId('usr', userId, 'userId'))) {
@@ -138,9 +135,9 @@ export class GroupDmBackfill extends Job {
     this.#visited.add(id);
   }
 
-  /** An outage or an unfinished upgrade affects many conversations, so the whole scan waits for it instead. */
+  /** An outage affects many conversations, so the whole scan waits for it instead. */
   #postpone(id: string, key: Uint8Array, error: ParleyError): void {
-    if (error.code === 'unavailable' || error.reason === 'FEATURE_DISABLED') throw error;
+    if (error.code === 'unavailable') throw error;
     if (this.#failed.size >= FAILED_MAX && !this.#failed.has(id)) throw error;
     this.#hasSkipped = true;
     this.#failed.set(id, key);
@@ -186,9 +183,7 @@ export class GroupDmBackfill extends Job {
   }
 
   async #propose(command: Uint8Array, timeMs: number): Promise<void> {
-    const { broker } = this.#options;
-    await broker.requireLevel(commandKey(command), FEATURE_LEVEL.groupDms);
     setOriginTime(command, timeMs);
-    await broker.propose(command);
+    await this.#options.broker.propose(command);
   }
 }

@@ -1,12 +1,6 @@
 /** Creates imported groups with their settings, roles and per-member history visibility. */
-import { FEATURE_LEVEL } from '../../../../broker/conversation/features.ts';
 import { hex, sameBytes } from '../../../../core/bytes.ts';
-import {
-  COMMAND_KIND,
-  commandKey,
-  NO_ID,
-  type CreateGroupCommand,
-} from '../../../../core/commands/command.ts';
+import { COMMAND_KIND, NO_ID, type CreateGroupCommand } from '../../../../core/commands/command.ts';
 import { REMINDER_KEY_PREFIX } from '../../../../core/rules/conversation-owner.ts';
 import { SYSTEM_USER } from '../../../../core/rules/system-user.ts';
 import { encodeCommand } from '../../../../core/commands/command-codec.ts';
@@ -40,14 +34,10 @@ import type { BrokerClient } from '../../../../platform/broker-client/broker-cli
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
-  readonly broker: Pick<
-    BrokerClient,
-    'journal' | 'pages' | 'requireLevel' | 'findChannels' | 'listMembers'
-  >;
+  readonly broker: Pick<BrokerClient, 'journal' | 'pages' | 'findChannels' | 'listMembers'>;
   readonly shards: ShardCount;
   readonly channelNames: NameReservations;
-  /** Resolves to false while the feature is disabled or an upgrade is unfinished. */
-  readonly supports: (key: Uint8Array, feature: 'channels' | 'expiry') => Promise<boolean>;
+  readonly hasFeature: (feature: 'channels' | 'expiry') => boolean;
   /** Commits a command with `timeMs` as its original time. */
   readonly propose: (command: Uint8Array, timeMs: number) => Promise<unknown>;
 }
@@ -65,17 +55,16 @@ export class ImportedGroups {
    * Returns true if a new channel was renamed because its name was taken.
    */
   async open(key: Uint8Array, request: GroupRequest, hasImportedRows: boolean): Promise<boolean> {
-    const { broker, propose, supports, channelNames } = this.#options;
+    const { broker, propose, hasFeature, channelNames } = this.#options;
     checkGroupSettings(request);
     const { name, timeMs, slowModeMs, sendAdminsOnly, membersCanAdd: addMembersToo } = request;
     const members = request.members.map(({ userId }) => parseId('usr', userId, 'members'));
-    if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const before = await broker.journal.readState(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
     if (before?.conversation?.groupDm === true && !isNew) return false;
     // An existing group first gains its missing members. `finish` then converts it.
     const isGroup = before?.conversation?.groupDm === false;
-    if (request.groupDm && !isGroup && (await this.#supportsGroupDms(key))) {
+    if (request.groupDm && !isGroup) {
       const caller = parseId('usr', request.creatorUserId, 'creatorUserId');
       await propose(encodeImportedGroupDm(key, { caller, users: members, name }), timeMs);
       const description = hasSlackGroupDmPurpose(request.description) ? '' : request.description;
@@ -91,7 +80,7 @@ export class ImportedGroups {
     const commit = (command: CreateGroupCommand): Promise<unknown> =>
       propose(encodeCommand(command), timeMs);
     let isRenamed = false;
-    if (before?.conversation === undefined && request.channel && (await supports(key, 'channels')))
+    if (before?.conversation === undefined && request.channel && hasFeature('channels'))
       isRenamed = await createChannel(create, request, channelNames, commit);
     else await commit(create);
     const after = await broker.journal.readState(key, WITH_MEMBERS);
@@ -127,7 +116,6 @@ export class ImportedGroups {
     const next = members.find(({ userId, role }) => role !== 'guest' && present.has(userId));
     if (next === undefined) return undefined;
     const user = parseId('usr', next.userId, 'members');
-    await this.#options.broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const header = { kind: COMMAND_KIND.manageMembers, timeMs: 0, key, caller: SYSTEM_USER };
     const command = encodeCommand({ ...header, change: 'role', users: [user], role: ROLE.owner });
     await this.#options.propose(command, LATEST_ROW_TIME);
@@ -137,7 +125,6 @@ export class ImportedGroups {
   /** Creates the group that later reminders also use. */
   async openReminders(key: Uint8Array, request: GroupRequest): Promise<void> {
     const { broker, propose } = this.#options;
-    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     if ((await broker.journal.readState(key, WITH_MEMBERS)) !== undefined) return;
     const user = parseId('usr', request.remindersUserId, 'remindersUserId');
     const create = encodeCommand({
@@ -156,7 +143,6 @@ export class ImportedGroups {
     checkImported(key, request, state, 'restricted');
     // Nobody can join a group DM.
     if (state?.conversation?.groupDm === true) return;
-    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const members = new Map((await broker.listMembers(key)).map((each) => [each.userId, each]));
     for (const { userId, removed, banned, mutedUntilMs } of request.restricted) {
       const user = parseId('usr', userId, 'restricted');
@@ -216,7 +202,6 @@ export class ImportedGroups {
     if (members.length === 0) return;
     const before = await broker.journal.readState(key, WITH_MEMBERS);
     checkImported(key, request, before, 'joined');
-    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const hadOwner = before?.members.some(({ role }) => role === 'owner') === true;
     for (const { userId, role, joinTimeMs, keepMs } of members) {
       checkGroupSettings({ slowModeMs: 0, keepMs });
@@ -230,8 +215,9 @@ export class ImportedGroups {
 
   /** Applies the state that would have rejected or expired the imported messages. */
   async finish(key: Uint8Array, request: Plain<admin.EndImportRequest>): Promise<void> {
-    const { broker, propose, supports } = this.#options;
-    const isGroupDm = request.groupDm && (await this.#finishGroupDm(key, request.timeMs));
+    const { broker, propose, hasFeature } = this.#options;
+    const isGroupDm = request.groupDm;
+    if (isGroupDm) await this.#finishGroupDm(key, request.timeMs);
     const wanted = (['messageTimerMs', 'archived'] as const).filter(
       (field) => Boolean(request[field]) && !(isGroupDm && field === 'archived'),
     );
@@ -245,12 +231,12 @@ export class ImportedGroups {
       state.members.find(({ role }) => kind === 'direct' || role === 'owner')?.user ?? NO_ID;
     const { timeMs } = request;
     const update = { ...UPDATE, key, caller };
-    if (fields.has('messageTimerMs') && (await supports(key, 'expiry'))) {
+    if (fields.has('messageTimerMs') && hasFeature('expiry')) {
       const properties = { messageTimerMs: Math.min(request.messageTimerMs, EXPIRE_AFTER_MS_MAX) };
       await propose(encodeCommand({ ...update, properties }), timeMs);
     }
     if (kind === 'direct' || isGroupDm || !(request.closed || fields.has('archived'))) return;
-    if (!request.closed && (await supports(key, 'channels')))
+    if (!request.closed && hasFeature('channels'))
       await propose(encodeCommand({ ...update, properties: { archived: true } }), timeMs);
     else if (caller !== NO_ID)
       await propose(
@@ -259,27 +245,13 @@ export class ImportedGroups {
       );
   }
 
-  /** Returns false while an upgrade is unfinished. group-dm-backfill.ts converts the group afterward. */
-  async #finishGroupDm(key: Uint8Array, timeMs: number): Promise<boolean> {
+  async #finishGroupDm(key: Uint8Array, timeMs: number): Promise<void> {
     const { broker, propose } = this.#options;
-    if (!(await this.#supportsGroupDms(key))) return false;
     await propose(encodeImportedGroupDm(key), timeMs);
     const state = await broker.journal.readState(key, WITH_MEMBERS);
     const alias = encodeGroupDmAlias(key, state?.members.map(({ user }) => user) ?? []);
     const isOpen = state?.conversation?.closed === false;
-    if (alias !== undefined && isOpen && (await this.#supportsGroupDms(commandKey(alias))))
-      await propose(alias, timeMs);
-    return true;
-  }
-
-  async #supportsGroupDms(key: Uint8Array): Promise<boolean> {
-    try {
-      await this.#options.broker.requireLevel(key, FEATURE_LEVEL.groupDms);
-      return true;
-    } catch (thrown) {
-      if (toParleyError(thrown).reason === 'FEATURE_DISABLED') return false;
-      throw thrown;
-    }
+    if (alias !== undefined && isOpen) await propose(alias, timeMs);
   }
 
   /**
@@ -323,7 +295,7 @@ export class ImportedGroups {
   async #applyDetails(key: Uint8Array, request: GroupRequest, owner: Uint8Array): Promise<void> {
     const { propose } = this.#options;
     const { topic, keepMs, keptByOperator, timeMs } = request;
-    const hasProperties = topic !== '' && (await this.#options.supports(key, 'channels'));
+    const hasProperties = topic !== '' && this.#options.hasFeature('channels');
     const description = request.description || (hasProperties ? '' : topic);
     const update = { ...UPDATE, key };
     if (description !== '')

@@ -1,5 +1,4 @@
 /** Stores imported items through the services that own them, which apply their usual checks. */
-import { FEATURE_LEVEL } from '../../../../broker/conversation/features.ts';
 import { EMPTY } from '../../../../core/bytes.ts';
 import { splitIntoChunks } from '../../../../core/collections/chunks.ts';
 import type { Clock } from '../../../../core/clock.ts';
@@ -23,7 +22,7 @@ import { callWorkspace } from '../../workspace-port.ts';
 import type { BrokerClient } from '../../../../platform/broker-client/broker-client.ts';
 
 interface ItemDependencies extends DeletionSources {
-  readonly broker: Pick<BrokerClient, 'requireLevel' | 'propose'>;
+  readonly broker: Pick<BrokerClient, 'propose'>;
   readonly clock: Clock;
   readonly records: ItemRecords;
 }
@@ -128,7 +127,6 @@ async function followThread(
 ): Promise<void> {
   if (root < 1) throw badField('root', 'must be at least 1');
   const key = parseId('cnv', conversationId, 'conversationId');
-  await broker.requireLevel(key, FEATURE_LEVEL.hardening);
   const header = { kind: COMMAND_KIND.updateThread, timeMs: 0, key, caller };
   const command = encodeCommand({ ...header, root, following, readThrough: 0 });
   await broker.propose(command);

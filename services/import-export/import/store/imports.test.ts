@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, commandKind, SendView } from '../../../../core/commands/command.ts';
-import { decodeCommand } from '../../../../core/commands/command-codec.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import {
   directConversationRaw,
@@ -9,15 +7,11 @@ import {
   groupConversationRaw,
   newRawId,
 } from '../../../../core/ids.ts';
-import { FEATURES } from '../../../../api/methods/features.ts';
 import { getCodec } from '../../../../proto/codec.ts';
 import {
-  EndImportRequestSchema,
-  ImportConversationRequestSchema,
   ImportFileRequestSchema,
   ImportRowsRequestSchema,
 } from '../../../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ContentSchema } from '../../../../proto/gen/parley/v1/content_pb.ts';
 import { Imports, type ImportsOptions } from './imports.ts';
 
 describe('imported rows', () => {
@@ -79,69 +73,5 @@ describe('an imported file', () => {
     const request = getCodec(ImportFileRequestSchema).fromJson({ sizeBytes: 1, part: 1 });
     const imports = new Imports({ media } as unknown as ImportsOptions);
     await assert.rejects(imports.importFile(request), { reason: 'MEDIA_NOT_READY' });
-  });
-});
-
-describe('an import during an unfinished upgrade', () => {
-  it('proposes only commands that the previous release understands', async () => {
-    const user = newRawId(1);
-    const userId = encodeId('usr', user);
-    const state = {
-      conversation: { kind: 'group', closed: false, head: 0 },
-      first: 1,
-      members: [{ user, role: 'owner' }],
-    };
-    const commands: Uint8Array[] = [];
-    const imports = new Imports({
-      broker: {
-        journal: { readState: async () => state },
-        requireLevel: async (_key: Uint8Array, level = 0) => {
-          if (level > 7) throw new ParleyError('FEATURE_DISABLED', 'the upgrade is on hold');
-        },
-        propose: async (bytes: Uint8Array) => ({ sequence: commands.push(bytes) }),
-      },
-      surroundings: {
-        features: FEATURES,
-        encodeContent: (content: object) => getCodec(ContentSchema).encode(content),
-        hashPayload: (id: Uint8Array) => id,
-      },
-      identity: { findHidingReads: async () => [] },
-      media: { nameMedia: async () => [] },
-    } as unknown as ImportsOptions);
-    const { conversationId } = await imports.importConversation(
-      getCodec(ImportConversationRequestSchema).fromJson({
-        creatorUserId: userId,
-        members: [{ userId }],
-        channel: true,
-      }),
-    );
-    const [root, reply] = [2, 3].map((n) => Buffer.from(newRawId(n)).toString('base64'));
-    const mediaId = encodeId('med', newRawId(4));
-    const attachments = [{ mediaId, thumbnail: { mediaId, mimeType: 'image/webp' } }];
-    const row = { senderUserId: userId, body: { message: { text: { body: 'hi' }, attachments } } };
-    const rows = [
-      { ...row, clientMessageId: root },
-      { ...row, clientMessageId: reply, target: root, inThread: true },
-    ];
-    assert.deepEqual(
-      await imports.importRows(
-        getCodec(ImportRowsRequestSchema).fromJson({ conversationId, rows }),
-      ),
-      { refused: [], sequences: [], rowSequences: [2, 3] },
-    );
-    assert.equal(Buffer.concat(commands).includes('image/webp'), false, 'a row has a thumbnail');
-    const sent = new SendView(commands.at(-1) ?? assert.fail());
-    assert.deepEqual([sent.threadRoot, sent.target], [0, commands.length - 1]);
-    await imports.endImport(
-      getCodec(EndImportRequestSchema).fromJson({
-        conversationId,
-        archived: true,
-        messageTimerMs: 5000,
-      }),
-    );
-    const updates = commands.filter(
-      (bytes) => commandKind(bytes) === COMMAND_KIND.updateConversation,
-    );
-    assert.deepEqual(updates.map(decodeCommand), []);
   });
 });

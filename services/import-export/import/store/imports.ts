@@ -5,7 +5,6 @@
  * A name is a version 8 UUID: 6 bytes for the source conversation, 12 bits to distinguish the rows of one message, and
  * 62 bits that increase with each message (services/import-export/row-names.ts).
  */
-import { FEATURE_LEVEL } from '../../../../broker/conversation/features.ts';
 import { compareBytes, hex, sameBytes } from '../../../../core/bytes.ts';
 import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../../../core/commands/command.ts';
 import { encodeCommand } from '../../../../core/commands/command-codec.ts';
@@ -41,7 +40,6 @@ import type { AdminHandlers } from '../../../../platform/service/admin-calls.ts'
 import type { NameReservations } from '../../../../api/conversations/channel-names.ts';
 import { type Commit, resolveCaller } from '../../../../api/methods/caller.ts';
 import { reportMediaChange, retainFiles } from '../../../../api/media/media-calls.ts';
-import { removeThumbnails } from '../../../../api/messages/thumbnails.ts';
 import { runRoutine } from '../../../../platform/broker-client/routine-runner.ts';
 import type { BrokerClient } from '../../../../platform/broker-client/broker-client.ts';
 
@@ -59,10 +57,7 @@ export interface ImportsOptions {
   readonly channelNames: NameReservations;
 }
 
-/**
- * Must not exceed the size of a sender's key ring, because the key ring is the only way to deduplicate rows while an
- * upgrade is on hold.
- */
+/** Does not exceed the size of a sender's key ring. */
 const IN_FLIGHT_MAX = 64;
 const PAGE = 200;
 /** The number of rows per conversation that can be looked up by name without reading the log. */
@@ -87,14 +82,13 @@ export class Imports implements ImportHandlers {
       broker: options.broker,
       shards: options.shards,
       channelNames: options.channelNames,
-      supports: (key, feature) => this.#supports(key, feature),
+      hasFeature: (feature) => options.surroundings.features.includes(feature),
       propose: (command, timeMs) => this.#propose(command, timeMs),
     });
   }
 
   readonly importConversation: ImportHandlers['importConversation'] = async (request) => {
     const raw = deriveConversationId(request);
-    await this.#options.broker.requireLevel(raw);
     return this.#runSerially(raw, () => this.#open(raw, request));
   };
 
@@ -161,7 +155,8 @@ export class Imports implements ImportHandlers {
     request: Plain<admin.ImportRowsRequest>,
   ): Promise<Fields<admin.ImportRowsResponse>> {
     const quotesReplies =
-      request.rows.some(({ inThread }) => inThread) && !(await this.#supports(raw, 'threads'));
+      request.rows.some(({ inThread }) => inThread) &&
+      !this.#options.surroundings.features.includes('threads');
     const rows = quotesReplies
       ? request.rows.map((row) => ({ ...row, inThread: false }))
       : request.rows;
@@ -184,7 +179,7 @@ export class Imports implements ImportHandlers {
       if (target instanceof ParleyError || row.deleted) continue;
       // Wait for the command to be built before moving on. Otherwise later rows would overtake rows that need a file
       // lookup.
-      const command = await this.#buildCommand(raw, request, row, target).catch(toParleyError);
+      const command = await this.#buildCommand(request, row, target).catch(toParleyError);
       const sequence =
         command instanceof ParleyError
           ? Promise.reject(command)
@@ -377,22 +372,6 @@ export class Imports implements ImportHandlers {
     return {};
   };
 
-  /** Whether the feature is enabled and the conversation's shard has finished the upgrade that introduces it. */
-  async #supports(raw: Uint8Array, feature: string): Promise<boolean> {
-    const { features } = this.#options.surroundings;
-    return features.includes(feature) && this.#hasLevel(raw, FEATURE_LEVEL.hardening);
-  }
-
-  async #hasLevel(raw: Uint8Array, level: number): Promise<boolean> {
-    try {
-      await this.#options.broker.requireLevel(raw, level);
-      return true;
-    } catch (thrown) {
-      if (toParleyError(thrown).reason === 'FEATURE_DISABLED') return false;
-      throw thrown;
-    }
-  }
-
   /** Returns the most recent rows from this source, up to two calls' worth. */
   async #readNewestRows(
     raw: Uint8Array,
@@ -445,15 +424,12 @@ export class Imports implements ImportHandlers {
   }
 
   async #buildCommand(
-    raw: Uint8Array,
     request: Plain<admin.ImportRowsRequest>,
     row: Plain<admin.ImportedRow>,
     target: number | undefined,
   ): Promise<Uint8Array> {
     const { surroundings: context, media } = this.#options;
-    const body = removeThumbnails(row.body);
-    const isEarly = body !== undefined && !(await this.#hasLevel(raw, FEATURE_LEVEL.thumbnails));
-    const { send, caller } = prepareRow(request, isEarly ? { ...row, body } : row, target, context);
+    const { send, caller } = prepareRow(request, row, target, context);
     const retained = retainFiles(send, { owner: caller.userId });
     const command = send.command(await runRoutine(retained, { files: media }));
     // Silent rows do not appear in Activity. Imported messages are already silent.

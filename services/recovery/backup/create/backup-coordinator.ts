@@ -71,18 +71,15 @@ export class BackupCoordinator {
     const failures = new Map<number, string>();
     for (let attempt = 1; ; attempt++) {
       const { plan, statuses } = await this.#plan(failures);
-      const silentNodes = peers
-        .listNodes()
-        .filter((id) => !statuses.some(({ node }) => node === id));
       if (plan.missing.length > 0) {
-        // During an upgrade, the nodes of the previous version still back up their own shards.
-        const isMixed = plan.shares[0]?.shards.length !== 0 && (await this.#isAnyUp(silentNodes));
-        if (isMixed) return runProcess({ ...request, act: 'make' });
+        const silentNodes = peers
+          .listNodes()
+          .filter((id) => !statuses.some(({ node }) => node === id));
         const causes = [...failures.values(), ...silentNodes.map((id) => `node ${id} is down`)];
         const why = `no running node has an up-to-date copy of ${formatShards(plan.missing)}${causes.length > 0 ? ` (${causes.join('; ')})` : ''}: run parley doctor, then create the backup again`;
         return { is: 'failed', why, isBlocked: true };
       }
-      const outcome = await this.#runAttempt(plan, { ...request, silentNodes }, runProcess);
+      const outcome = await this.#runAttempt(plan, request, runProcess);
       if (outcome.is !== 'failed' || outcome.node === undefined) return outcome;
       const why = `node ${outcome.node}: ${outcome.why}`;
       if (attempt === ATTEMPTS_MAX) return { is: 'failed', why, isBlocked: true };
@@ -133,10 +130,5 @@ export class BackupCoordinator {
     } finally {
       this.#attempt = undefined;
     }
-  }
-
-  async #isAnyUp(nodes: readonly number[]): Promise<boolean> {
-    const requests = nodes.map((node) => this.#options.peers.getCalls(node).getNode({}));
-    return (await Promise.allSettled(requests)).some(({ status }) => status === 'fulfilled');
   }
 }

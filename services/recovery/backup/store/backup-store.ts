@@ -202,7 +202,7 @@ export class BackupStore {
     for (const storage of this.#folders) {
       const { id, epoch, timeMs } = await readRecord(storage, 'newest');
       if (id === '' || this.#ignoredEpochs.includes(epoch)) continue;
-      // Versions up to 0.4.0 back up and prune without updating the record.
+      // A folder that a version up to 0.4.0 wrote last has an outdated record.
       if (backups.some((one) => one.unnumberedUntilMs === undefined && one.timeMs > timeMs))
         continue;
       const name = `${FOLDER}/${id}.json`;

@@ -63,7 +63,7 @@ export async function openBackups(
   const key = loadBackupKey(config, needsKey);
   const main = new BackupStore(await parseBackupLocation(place, env), key);
   const others = [...(await openNodeFolders(context, given, main)).values()];
-  // Scripts for 0.3.0 name a node's folder. They must not miss the newer backups of the whole cluster next to it.
+  // A location can name a node's folder. It must not miss the newer backups of the whole cluster next to it.
   const parentPlace = place.replace(/\/node-\d+\/*(?=\?|$)/, '/');
   if (parentPlace !== place) {
     const parent = new BackupStore(await parseBackupLocation(parentPlace, env), key);

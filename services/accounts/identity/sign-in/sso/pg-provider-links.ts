@@ -125,17 +125,6 @@ const RELEASE_SCHEDULED: Statement = {
     update scheduled_items set session_id = $2
     where $2::uuid is not null and user_id = $1 and session_id in (select session_id from kept)`,
 };
-const SUSPENSION_MARKER = 'suspended links';
-const BEGIN_SUSPENSION: Statement = {
-  name: 'provider_accounts_begin_suspension',
-  text: `insert into backfills (name, position, finished_at)
-    values ('${SUSPENSION_MARKER}', '00000000-0000-0000-0000-000000000000', now()) on conflict do nothing`,
-};
-const HAS_SUSPENSION: Statement = {
-  name: 'provider_accounts_has_suspension',
-  text: `select 1 from backfills where name = '${SUSPENSION_MARKER}'`,
-  isRead: true,
-};
 const EXPIRE_SESSIONS: Statement = {
   name: 'provider_accounts_expire_sessions',
   text: 'update sessions set expires_at = $2 where user_id = $1 and revoked_at is null and expires_at > $2',
@@ -165,11 +154,6 @@ const FIND_PROFILE: Statement = {
 const SET_PROFILE: Statement = {
   name: 'provider_accounts_set_profile',
   text: 'update provider_accounts set encrypted_profile = $2 where user_id = $1',
-};
-const HAS_CHECKED: Statement = {
-  name: 'provider_accounts_has_checked',
-  text: 'select user_id from provider_accounts where checked_at is not null limit 1',
-  isRead: true,
 };
 const COUNT: Statement = {
   name: 'provider_accounts_count',
@@ -249,14 +233,6 @@ export class PgProviderLinks {
   }
 
   /** Records that every node rejects a suspended sign-up link. The record also holds while a node is unreachable. */
-  async beginSuspendingLinks(): Promise<void> {
-    await this.#database.query(BEGIN_SUSPENSION, []);
-  }
-
-  async canSuspendLinks(): Promise<boolean> {
-    return (await this.#database.query(HAS_SUSPENSION, [])).length > 0;
-  }
-
   /** Precedes the revocation at the session limit, so that the devices get the last push of an expired session. */
   async expireSessions(userId: UserId, timeMs: number): Promise<void> {
     await this.#database.query(EXPIRE_SESSIONS, [toUuid('usr', userId), new Date(timeMs)]);
@@ -285,10 +261,6 @@ export class PgProviderLinks {
   async setProfile(userId: UserId, profile: CopiedProfile): Promise<void> {
     const values = [toUuid('usr', userId), this.#encrypt('profile', userId, profile)];
     await this.#database.query(SET_PROFILE, values);
-  }
-
-  async hasChecked(): Promise<boolean> {
-    return (await this.#database.query(HAS_CHECKED, [])).length > 0;
   }
 
   async count(): Promise<CheckCounts> {

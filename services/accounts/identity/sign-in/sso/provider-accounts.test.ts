@@ -11,7 +11,6 @@ describe('a single sign-on with a required group', () => {
         findProviderAccount: async () => 'ada',
       },
       links: {
-        hasChecked: async () => true,
         lock: async () => undefined,
         endScheduled: async () => undefined,
         revokeInvitations: async () => undefined,

@@ -60,7 +60,6 @@ interface ProviderAccountsOptions {
   readonly revokeSessions: (userId: UserId, cause?: 'sso-lock') => Promise<number>;
   readonly removeKeyHolders: (userId: UserId) => Promise<void>;
   readonly onSessionsRevoked: (userId: UserId, cause: LockCause | 'linked') => void;
-  readonly supportsProviderLocks: () => Promise<boolean>;
   readonly rules: ProviderRules;
 }
 
@@ -118,9 +117,7 @@ export class ProviderAccounts {
   async revokeIfRejected(user: ProviderUser): Promise<UserId | undefined> {
     const row = this.isRejected(user) ? await this.#findLinked(user) : undefined;
     if (row === undefined) return undefined;
-    const { links, supportsProviderLocks } = this.#options;
-    // An earlier check proves that the upgrade is finished, even while a node is unreachable.
-    if ((await links.hasChecked()) || (await supportsProviderLocks())) await links.lock(row.userId);
+    await this.#options.links.lock(row.userId);
     await this.endAccess(row, 'rejected');
     return row.userId;
   }
@@ -135,9 +132,7 @@ export class ProviderAccounts {
     if (cause === 'expired') await links.expireSessions(row.userId, clock.nowMs());
     const ended = await revokeSessions(row.userId, cause === 'rejected' ? undefined : 'sso-lock');
     if (ended > 0) onSessionsRevoked(row.userId, cause);
-    // Until an upgrade is finished, an older node would accept the suspended link of an admin who has left.
-    if (cause === 'expired' || (cause === 'revoked' && (await links.canSuspendLinks())))
-      return this.withholdRole(row);
+    if (cause === 'expired' || cause === 'revoked') return this.withholdRole(row);
     await this.syncRole(row, []);
     return links.revokeInvitations(row.userId);
   }

@@ -13,17 +13,12 @@ import type { AccountRow } from '../../ports.ts';
 import type { ProviderAccounts } from './provider-accounts.ts';
 import type { CheckedProvider, ProviderGrant, SyncGroups } from './provider.ts';
 
-/** `held` means that the checks wait for an upgrade. */
-export type ProviderStatus = CheckCounts | 'held';
-
 export interface ProviderChecksOptions {
   readonly provider: CheckedProvider;
   readonly accounts: ProviderAccounts;
   readonly stores: Pick<PgStores, 'accounts' | 'providerLinks'>;
   readonly syncGroups: SyncGroups;
   readonly config: Pick<Config, 'oidcCheckIntervalMs' | 'oidcSessionTtlMs'>;
-  /** A sign-in on an older node would neither unlock the account nor restart its session limit. */
-  readonly areNodesUpgraded: () => Promise<boolean>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -41,32 +36,22 @@ export class ProviderChecks {
   readonly job: Job;
   readonly #options: ProviderChecksOptions;
   readonly #intervalMs: number;
-  #hasBegun = false;
 
   constructor(options: ProviderChecksOptions) {
     const { config, stores, clock, timers, log } = options;
-    const { queue } = stores.providerLinks;
-    const held = { ...queue, findDue: () => Promise.resolve(undefined) };
     this.#options = options;
     this.#intervalMs = config.oidcCheckIntervalMs || LIMIT_INTERVAL_MS;
     this.job = new QueueJob({
       ...{ ...PROVIDER_CHECK_JOB, clock, timers, log },
       everyMs: Math.min(POLL_MS, this.#intervalMs),
       concurrency: CONCURRENCY,
-      getQueue: async () => ((await this.#isUpgraded()) ? queue : held),
+      getQueue: async () => stores.providerLinks.queue,
       work: (check) => this.run(check),
     });
   }
 
-  async getStatus(): Promise<ProviderStatus> {
-    return (await this.#isUpgraded()) ? this.#options.stores.providerLinks.count() : 'held';
-  }
-
-  /** An earlier check proves that the upgrade is finished, even while a node is unreachable. */
-  async #isUpgraded(): Promise<boolean> {
-    const { stores, areNodesUpgraded } = this.#options;
-    this.#hasBegun ||= (await stores.providerLinks.hasChecked()) || (await areNodesUpgraded());
-    return this.#hasBegun;
+  getStatus(): Promise<CheckCounts> {
+    return this.#options.stores.providerLinks.count();
   }
 
   async run(check: DueCheck): Promise<void> {

@@ -56,7 +56,7 @@ export class ProviderSignIn {
       nonce: generateSecret(),
       verifier: generateSecret(),
     };
-    // Older SDKs cannot send `reauthenticate`, and an account chooser is less disruptive than a failed sign-in.
+    // An account chooser is less disruptive than a failed sign-in.
     const forcesLogin = request.reauthenticate === true || provider.hasOnlyAccountChooser === true;
     const options = {
       ...(await this.#takeRetry(origin)),
