@@ -36,6 +36,7 @@ import {
   formatIdentity,
   openCluster,
   saveFeatureLevel,
+  saveShardLevel,
 } from '../platform/data-directory/cluster.ts';
 import { ClusterLinks } from '../cluster/membership/cluster-links.ts';
 import type { Membership } from '../cluster/membership/membership.ts';
@@ -82,7 +83,9 @@ import { restoreClusterFile } from '../cluster/membership/restore-cluster.ts';
 import { CLIENTS_SHARE, stopAccounts, stopWorkers } from './shutdown-budget.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
-import { withLevel } from '../cluster/membership/upgrade.ts';
+import { assertCanHold, withLevel } from '../cluster/membership/upgrade.ts';
+import { FEATURE_LEVEL_MIN } from '../broker/conversation/features.ts';
+import { passStartupBarrier } from './startup-barrier.ts';
 import { recordUsedParts } from '../services/recovery/inventory/used-parts.ts';
 import { getAddresses, type Addresses } from './threads/web-socket-url.ts';
 import { waitForRemoteHolds } from './workers/hold-wait.ts';
@@ -154,6 +157,8 @@ export class ParleyNode {
   #losses: LossWatch | undefined;
   #dependencies: DependencyWatch | undefined;
   #starting: Promise<unknown> | undefined;
+  /** The reason for not being ready until the node starts serving. */
+  #startupState = 'starting';
   #isStopping = false;
   #awaitsHolds = true;
 
@@ -245,10 +250,13 @@ export class ParleyNode {
     this.#keyFile = keyFile;
     if (keyFile.created) this.#options.onNewKeyFile(keyFile.path);
     const wrap = createSecretWrap(keyFile.secret);
+    assertCanHold(config, wrap);
     this.#settings.restore();
     pinNodeNumber(data.path, config.nodeId);
     const links = this.#startLinks(keyFile);
     await (links?.discover(assertIsNew) ?? restoreClusterFile(config, keyFile.secret, assertIsNew));
+    // The cluster file may just have been copied from another node or from media storage.
+    assertCanHold(config, wrap);
     const place = { dataDir: data.path, isNew: data.isNew, shards: config.shards };
     const made = { beginsOnEngine: !config.logUrl.isEmpty(), brokers: config.clusterNodes.length };
     const stored = openCluster({ ...place, ...made, wrap, clock: REAL_CLOCK, random: REAL_RANDOM });
@@ -265,6 +273,7 @@ export class ParleyNode {
     if (store !== undefined) await links?.startCheckpoints();
     saveFeatureLevel(data.path, cluster, wrap);
     this.#cluster = cluster;
+    if (cluster.level > stored.level) await links?.updateIntroduction();
     const stores = (): Promise<Stores> => this.#createStores(cluster);
     const nodes = this.#clusterService;
     this.#backups = createBackups({ ...this.#options, cluster, store, stores, nodes });
@@ -280,14 +289,21 @@ export class ParleyNode {
       isStopping: () => this.#isStopping,
     });
     await this.#admin.start();
+    let storeStart: Promise<void> | undefined;
+    const startStoreOnce = async (): Promise<void> =>
+      (storeStart ??= store?.start().then(() => {
+        removeMarker(data.path, 'joining');
+        void links?.finishBootstrap(store.waitForLeaders());
+      }));
+    // Opening the accounts migrates their database and starts jobs, so it must also wait.
+    if ((cluster.shardLevel ?? 0) < FEATURE_LEVEL_MIN) {
+      await startStoreOnce();
+      await this.#passBarrier(cluster, stored.level < FEATURE_LEVEL_MIN, wrap);
+    }
     const keys = runsServices ? this.#openAccounts(wrap, guard) : undefined;
     if (keys !== undefined) this.#watchLosses(cluster, guard);
     // Wait for both promises to settle before throwing, so that `stop` can find everything that was started.
-    await settleBoth(
-      keys,
-      store?.start().then(() => removeMarker(data.path, 'joining')),
-    );
-    if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
+    await settleBoth(keys, startStoreOnce());
     recordUsedParts(data.path);
     recordInstallation(config, log);
     await Promise.all([this.#settings.start(this.#probe), this.#storeWatch?.start()]);
@@ -304,6 +320,35 @@ export class ParleyNode {
     this.#backups.start();
     links?.followMap();
     return this.#addresses;
+  }
+
+  /** During a long wait, the HTTP port reports the reason. */
+  async #passBarrier(cluster: Cluster, hasOldData: boolean, wrap: SecretWrap): Promise<void> {
+    const { config, log } = this.#options;
+    await passStartupBarrier({
+      ...this.#options,
+      cluster,
+      hasOldData,
+      store: this.#store?.calls,
+      nodes: this.#clusterService,
+      buildStoresOptions: () => this.#buildStoresOptions(cluster),
+      onWaiting: async (reason) => {
+        this.#startupState = reason;
+        if (this.#health === undefined) await this.#startHealth();
+      },
+      isStopping: () => this.#isStopping,
+    });
+    this.#startupState = 'starting';
+    this.#health?.stop();
+    this.#health = undefined;
+    try {
+      saveShardLevel(config.dataDir, FEATURE_LEVEL_MIN, wrap);
+    } catch (error) {
+      log.warn('cannot record the feature level of the shards: check the disk', {
+        cause: String(error),
+      });
+    }
+    await this.#links?.updateIntroduction();
   }
 
   /** Returns '' unless this node serves clients and the server still needs its first admin. */
@@ -499,7 +544,7 @@ export class ParleyNode {
   /** Only used if the node does not run a gateway. Otherwise the gateway reports readiness in more detail. */
   #getNotReadyReasons(): readonly string[] {
     if (this.#isStopping) return ['stopping'];
-    if (this.#addresses === undefined) return ['starting'];
+    if (this.#addresses === undefined) return [this.#startupState];
     return this.#clusterService.isDrained ? ['draining'] : (this.#storeWatch?.notReady ?? []);
   }
 

@@ -6,6 +6,7 @@ import { FIX_CAUSE_FIRST, type Finding } from './contract.ts';
 import { getUnreachableReason } from './earlier-reasons.ts';
 import { formatIdList } from './wording.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
+import { OUTDATED } from '../../cluster/links/outdated-nodes.ts';
 
 type Node = Plain<ClusterNode>;
 type ReachableNode = Node & { readonly state: Plain<NodeState> };
@@ -30,7 +31,9 @@ export function findNodeFaults({ nodes }: Plain<Cluster>): Finding[] {
         node: refused.node,
         what: `is rejected by node ${node}: ${refused.why}`,
         advice:
-          'if no other process is running as this node, move its data directory aside and start it; it then copies all data from the other nodes',
+          refused.why === OUTDATED
+            ? 'upgrade that node, and keep its data directory'
+            : 'if no other process is running as this node, move its data directory aside and start it; it then copies all data from the other nodes',
       })),
     ),
   ];

@@ -102,5 +102,11 @@ export const FEATURE_LEVEL = {
   consumerSeeks: 12,
 } as const;
 
+/**
+ * The level of 0.7.0. No gateway or worker runs until every shard has reached it (cluster/membership/level-barrier.ts),
+ * and nodes below it are rejected.
+ */
+export const FEATURE_LEVEL_MIN: number = 12;
+
 /** The highest level that this version supports. */
 export const FEATURE_LEVEL_MAX: number = 12;

@@ -57,6 +57,8 @@ export interface NewEpochOptions extends Assignment {
   readonly epoch: number;
   /** True if the other replicas are permanently lost. Any data that existed only on those replicas is abandoned. */
   readonly isForced: boolean;
+  /** A level that every shard had reached. This store's replicas may lag behind it, so the epoch starts at no less. */
+  readonly shardLevel?: number | undefined;
   /** The first cluster map of the epoch, which the first shard records. */
   readonly map?: ClusterMap | undefined;
   readonly createMachine: () => ConversationMachine;
@@ -172,7 +174,7 @@ interface ShardEnd {
 function appendEpochEntries(
   frame: FrameWriter,
   { shard, restored: found, stampMs }: ShardEnd,
-  { replica, epoch, map }: NewEpochOptions,
+  { replica, epoch, map, shardLevel = 0 }: NewEpochOptions,
   settings: readonly (ShardSettings | undefined)[],
 ): Index {
   const restored = moveOffEngine(frame, shard, found);
@@ -189,7 +191,9 @@ function appendEpochEntries(
     },
   ];
   const known = settings[shard];
-  const commands = known === undefined ? [] : [encodeSettingsCommand(shard, { ...known, epoch })];
+  const featureLevel = Math.max(known?.featureLevel ?? 0, shardLevel);
+  const commands =
+    known === undefined ? [] : [encodeSettingsCommand(shard, { ...known, epoch, featureLevel })];
   if (shard === 0 && map !== undefined) commands.push(encodeMapCommand(map));
   for (const payload of commands) {
     stampCommand(payload, stampMs);

@@ -9,6 +9,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, createSecureContext } from 'node:tls';
 import { credentials } from '@grpc/grpc-js';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { encodeSend, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
@@ -18,8 +19,9 @@ import { RECORD, forEachRecord, kindAt, type Slab } from '../../core/wire/record
 import { BODY_KIND } from '../../core/commands/row.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
+import { encodeRun } from '../../cluster/links/known-runs.ts';
 import { createNodeCertificates } from '../../cluster/links/node-certificates.ts';
-import { NoticeSender } from '../../cluster/links/node-notices.ts';
+import { EMPTY_NOTICE, NoticeSender } from '../../cluster/links/node-notices.ts';
 import { ANY_NODE } from '../../cluster/links/node-trust.ts';
 import { LINK_PROTOCOL, dialTlsLink } from '../../cluster/links/tls-link.ts';
 import { LOOPBACK } from '../../cluster/local/node-ports.ts';
@@ -92,14 +94,12 @@ async function measureCall(nodes: TrialNodes, { ca, key, cert }: PemBundle): Pro
   const tls = credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert));
   const options = { 'grpc.enable_http_proxy': 0, 'grpc.ssl_target_name_override': ANY_NODE };
   const senders = Array.from({ length: CALLERS }, () => new NoticeSender(options));
-  // The node responds to a checkpoint of an unknown run without recording it.
-  const notice = { kind: 'checkpoint', from: OWN_NODE, run: 'trial', checkpoint: 1 } as const;
   const turns: number[] = [];
   try {
     while (turns.length < TURNS) {
       const { storeUs, ownUs } = await measureCpu(nodes, async () => {
         for (let round = 0; round < ROUNDS; round++)
-          await Promise.all(senders.map((sender) => sender.send(address, tls, notice)));
+          await Promise.all(senders.map((sender) => sender.send(address, tls, EMPTY_NOTICE)));
       });
       turns.push((storeUs + ownUs) / ROUNDS / CALLERS);
     }
@@ -134,7 +134,14 @@ class TrialGateways {
       ...{ host: LOOPBACK, port, servername: ANY_NODE, ALPNProtocols: [LINK_PROTOCOL] },
       secureContext: createSecureContext(certificates),
     };
-    const greeting = { cluster, node: String(OWN_NODE), lane: 'gateway' };
+    const run = encodeRun({ data: 'trial', start: 1, name: 'trial', earlier: [] });
+    const greeting = {
+      cluster,
+      node: String(OWN_NODE),
+      lane: 'gateway',
+      level: String(FEATURE_LEVEL_MAX),
+      ...run,
+    };
     this.#nodes = nodes;
     this.#links = Array.from({ length: LINKS }, () => {
       const link: ReconnectingLink = new ReconnectingLink({

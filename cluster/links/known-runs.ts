@@ -55,12 +55,12 @@ export function hasRun(dataDir: string): boolean {
   return existsSync(join(dataDir, OWN_FILE));
 }
 
-/** Encodes the run as greeting fields. Older versions read only `run`. */
+/** Encodes the run as greeting fields. */
 export function encodeRun({ data, start, name, earlier }: Run): Greeting {
   return { run: `${data} ${start} ${name}`, earlier: earlier.join(' ') };
 }
 
-/** Returns undefined for older nodes, which do not send a run. */
+/** Returns undefined if the greeting has no valid run. */
 export function parseRun({ run = '', earlier = '' }: Greeting): Run | undefined {
   const [, data = '', start = '', name = ''] = /^(\w+) (\d{1,15}) (\w+)$/.exec(run) ?? [];
   if (data === '') return undefined;
@@ -105,10 +105,10 @@ export class KnownRuns {
    * Whether this node and data directory used to be in the node list but have since been removed. A node that has never
    * been listed is new, and must be able to start before the other nodes have been restarted with the updated list.
    */
-  isRemoved(node: number, run: Run | undefined): boolean {
+  isRemoved(node: number, run: Run): boolean {
     const known = this.#known.get(node);
     if (this.#listed.has(node) || known?.wasListed !== true) return false;
-    return run === undefined || run.data === known.data;
+    return run.data === known.data;
   }
 
   /** Returns the reason for rejecting the node's Link, or undefined if the Link is allowed. */
@@ -139,11 +139,6 @@ export class KnownRuns {
     return () => {
       if (--open.links === 0) this.#open.delete(node);
     };
-  }
-
-  /** Whether this is the latest run from which a Link of this node was accepted. */
-  isAccepted(node: number, name: string): boolean {
-    return this.#known.get(node)?.name === name;
   }
 
   /** Returns the name of the run that the node's open Links belong to. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
-import type { DescMethod } from '@bufbuild/protobuf';
+import { create, toBinary, type DescMethod } from '@bufbuild/protobuf';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -16,6 +16,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { RECORD, SlabWriter, forEachRecord, payloadAt } from '../../core/wire/record.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { FeatureLevelSchema } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { NODE_METHODS } from './node-methods.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { beginRun, encodeRun, type Run } from './known-runs.ts';
@@ -47,6 +48,8 @@ interface Identity {
   readonly dataDir?: string;
   readonly listed?: readonly number[];
   readonly onGatewayChange?: (node: number) => Promise<void>;
+  /** The response to GetFeatureLevel. */
+  readonly level?: number;
 }
 
 async function createLinks(
@@ -62,6 +65,8 @@ async function createLinks(
     dataDir: of.dataDir ?? mkdtempSync(join(root, 'node-')),
     run,
     handleCall: async (method, request) => {
+      if (of.level !== undefined)
+        return toBinary(FeatureLevelSchema, create(FeatureLevelSchema, { level: of.level }));
       if (request.length === 0) throw new ParleyError('BAD_FIELD', 'nothing was asked');
       return Buffer.from(`${method.name} of ${node}`);
     },
@@ -252,6 +257,60 @@ describe('links from a node that is not in the list', () => {
   });
 });
 
+describe('links from a node whose greeting has no feature level', () => {
+  const OURS = { secret: 1, clusterId: 'ours' };
+  const started: NodeLinks[] = [];
+  let warnings: LogFields[];
+
+  /** Dials as versions up to 0.7.0 do, and returns the reason for which the Link was closed. */
+  async function dial(name: string): Promise<string> {
+    const certificates = await createNodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
+    const dialer = new LinkDialer(certificates, (node) => ADDRESSES.get(node));
+    const run = encodeRun({ data: name, start: 1, name, earlier: [] });
+    const greeting = { cluster: 'ours', node: '2', lane: 'raft', ...run };
+    const link = dialTlsLink(dialer.connect({ to: 1, via: DIRECT }), greeting);
+    return (await waitForClose(link))?.message ?? '';
+  }
+
+  async function start(node: number, identity: Identity): Promise<NodeLinks> {
+    const links = await createLinks(node, identity, (link) => {
+      void waitForClose(link);
+      link.close(new ParleyError('SHARD_UNAVAILABLE', 'accepted'));
+    });
+    started.push(links);
+    await links.start();
+    return links;
+  }
+
+  beforeEach(async () => {
+    await findPorts();
+    warnings = [];
+    const log: Logger = { ...NOOP_LOGGER, warn: (_, fields = {}) => void warnings.push(fields) };
+    await start(1, { ...OURS, log });
+  });
+  afterEach(() => {
+    for (const node of started.splice(0)) node.stop();
+  });
+
+  it('are rejected while the node is below level 12, and accepted after its upgrade', async () => {
+    const old = await start(2, { ...OURS, level: 11 });
+    for (let i = 0; i < 2; i++) assert.match(await dial('old'), /it runs a version before 0\.7\.0/);
+    assert.deepEqual(
+      warnings.map(({ from }) => from),
+      [2],
+    );
+    old.stop();
+    await start(2, { ...OURS, level: 12 });
+    assert.equal(await dial('upgraded'), 'accepted');
+  });
+
+  it('are accepted while the node cannot be queried, but only until it can', async () => {
+    assert.equal(await dial('old'), 'accepted');
+    await start(2, { ...OURS, level: 11 });
+    assert.match(await dial('old'), /it runs a version before 0\.7\.0/);
+  });
+});
+
 describe('links between nodes with certificates from the operator’s own authority', () => {
   const DAY_MS = 24 * 3_600_000;
   const warnings: LogFields[] = [];
@@ -386,18 +445,18 @@ describe('links between nodes with certificates from the operator’s own author
   });
 });
 
-describe('notices between nodes', () => {
+describe('two linked nodes', () => {
   const OURS = { secret: 1, clusterId: 'ours' };
   const started: NodeLinks[] = [];
   const changed: number[] = [];
   let peer: NodeLinks;
 
-  async function startRun(dataDir: string): Promise<{ node: NodeLinks; run: string }> {
+  async function startRun(dataDir: string): Promise<{ node: NodeLinks }> {
     const run = beginRun(dataDir, REAL_RANDOM);
     const node = await createLinks(2, { ...OURS, dataDir }, (link) => void waitForClose(link), run);
     started.push(node);
     await node.checkpoints.advance(0);
-    return { node, run: run.name };
+    return { node };
   }
 
   beforeEach(async () => {
@@ -420,53 +479,20 @@ describe('notices between nodes', () => {
     assert.equal(await notify(), false);
   });
 
-  /** Dials node 2 with the greeting of version 0.3.0. */
-  async function dialAsOlderPeer(): Promise<Link> {
-    const certificates = await createNodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
-    const dialer = new LinkDialer(certificates, (node) => ADDRESSES.get(node));
-    const run = encodeRun({ data: 'a', start: 1, name: 'a', earlier: [] });
-    const greeting = { cluster: 'ours', node: '1', lane: 'raft', ...run };
-    return dialTlsLink(dialer.connect({ to: 2, via: DIRECT }), greeting);
-  }
-
-  it('carry checkpoints only while the peer runs an older version', async () => {
-    const { node } = await startRun(mkdtempSync(join(root, 'node-')));
-    await node.start();
-    let notices = 0;
-    node.notify = async () => ++notices > 0;
-    const countNotices = async (link: Link): Promise<number> => {
-      notices = 0;
-      void waitForClose(link);
-      await waitFor(() => node.linked.length === 1);
-      for (const syncCount of [1, 2, 3]) await node.checkpoints.advance(syncCount);
-      link.close();
-      await waitFor(() => node.linked.length === 0);
-      return notices;
-    };
-    assert.equal(await countNotices(peer.dial(2, 'raft')), 0);
-    assert.equal(await countNotices(await dialAsOlderPeer()), 3);
-  });
-
-  it('make an older peer reject a disk that was rolled back within a run, but not the current disk', async () => {
+  it('reject a disk that was rolled back within a run, but not the current disk', async () => {
     const dataDir = mkdtempSync(join(root, 'node-'));
     const { node } = await startRun(dataDir);
-    await node.start();
-    const links = [node.dial(1, 'raft'), await dialAsOlderPeer()];
-    for (const link of links) void waitForClose(link);
-    await waitFor(() => peer.linked.includes(2) && node.linked.includes(1), 'both Links');
+    const first = node.dial(1, 'raft');
+    void waitForClose(first);
+    await waitFor(() => peer.linked.includes(2), 'the Link');
     cpSync(dataDir, `${dataDir}-snapshot`, { recursive: true });
-    const { node: restored, run } = await startRun(`${dataDir}-snapshot`);
-    const isKnown = async (): Promise<boolean> => {
-      await node.checkpoints.advance(1);
-      return peer.checkpoints.getRejection(2, restored.checkpoints.greeting) !== undefined;
-    };
-    await waitFor(isKnown, 'the checkpoint to be announced');
-    for (const link of links) link.close();
+    await node.checkpoints.advance(1);
+    peer.recordCheckpoint(2, node.checkpoints.durable);
+    first.close();
     node.stop();
     await waitFor(() => peer.linked.length === 0, 'the Link to close');
 
-    const erasure = { kind: 'checkpoint', from: 2, run, checkpoint: 9 } as const;
-    assert.equal(await restored.notify(1, erasure), false);
+    const { node: restored } = await startRun(`${dataDir}-snapshot`);
     assert.match((await waitForClose(restored.dial(1, 'raft')))?.message ?? '', /rolled back/);
     assert.match((await waitForClose(createGatewayDial(restored)()))?.message ?? '', /rolled back/);
     assert.match(peer.refusals.get(2) ?? '', /rolled back/);

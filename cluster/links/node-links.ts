@@ -17,7 +17,9 @@ import {
 } from '@grpc/grpc-js';
 import { tryParseJson } from '../../core/bytes.ts';
 import type { UserHint } from '../../core/wire/user-hint.ts';
-import type { DescMethod } from '@bufbuild/protobuf';
+import { fromBinary, type DescMethod } from '@bufbuild/protobuf';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
@@ -37,6 +39,7 @@ import { NatsBus } from './nats/nats-bus.ts';
 import type { NatsRoute } from './nats/nats-transport.ts';
 import { NodeCaller } from './node-caller.ts';
 import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
+import { OUTDATED, OutdatedNodes } from './outdated-nodes.ts';
 import { RunCheckpoints } from './run-checkpoints.ts';
 import {
   getIssuerFingerprint,
@@ -84,6 +87,14 @@ interface NodeLinksOptions {
   readonly accept: (link: RelayLink, lane: NodeLane, from: number) => void;
 }
 
+interface InboundLink {
+  readonly link: RelayLink;
+  readonly greeting: Greeting;
+  /** The connection dedicated to this Link. */
+  readonly socket: TLSSocket;
+  readonly keepalive: LinkKeepalive;
+}
+
 /** Sent as JSON on the wire. */
 export interface Introduction {
   /** The content of the node's cluster file. Empty if that node has not joined a cluster either. */
@@ -112,7 +123,7 @@ const GRPC_OPTIONS = {
 };
 /** No caller waits for the server's pings, which only free the connections of dead nodes. */
 const GRPC_SERVER_OPTIONS = { ...GRPC_OPTIONS, 'grpc.keepalive_time_ms': 30_000 };
-/** In a greeting's `features`: the node reads checkpoints from `clock` records, and needs no notices. */
+/** A 0.7.0 node sends checkpoint notices to any node whose greeting lacks this feature. */
 const CLOCK_CHECKPOINTS = 'clock-checkpoints';
 /** The maximum number of untrusted peers to log per minute. */
 const STRANGERS_MAX = 20;
@@ -146,8 +157,6 @@ export class NodeLinks {
   /** The ports of the threads that dial stores themselves. */
   readonly #dialPorts: MessagePort[] = [];
   readonly #activity = new Map<number, NodeActivity>();
-  /** The features in each node's last accepted greeting. */
-  readonly #features = new Map<number, readonly string[]>();
   #distantPeers: ReadonlySet<number> = new Set();
   #credentials: ChannelCredentials;
   #clusterId = '';
@@ -166,6 +175,10 @@ export class NodeLinks {
     this.#others.includes(node) ? this.#options.addresses.get(node) : undefined,
   );
   readonly #caller = new NodeCaller(GRPC_OPTIONS);
+  readonly #outdated = new OutdatedNodes(async (node) => {
+    const method = AdminService.method.getFeatureLevel;
+    return fromBinary(method.output, await this.call(node, method, NOTHING)).level;
+  });
   readonly #notices = new NoticeSender(GRPC_OPTIONS);
   readonly checkpoints: RunCheckpoints;
   readonly bus: NatsBus | undefined;
@@ -208,16 +221,7 @@ export class NodeLinks {
     });
     addMethods(this.#server, NODE_METHODS, options.handleCall);
     serveNotices(this.#server, (notice) => this.#handleNotice(notice));
-    const own = { from: options.node, run: options.run.name };
-    this.checkpoints = new RunCheckpoints({
-      ...options,
-      run: own.run,
-      listPeers: () =>
-        this.linked.filter(
-          (node) => this.#features.get(node)?.includes(CLOCK_CHECKPOINTS) !== true,
-        ),
-      announce: (to, checkpoint) => this.notify(to, { kind: 'checkpoint', ...own, checkpoint }),
-    });
+    this.checkpoints = new RunCheckpoints({ ...options, run: options.run.name });
   }
 
   /** Listens on the port of this node's cluster address. */
@@ -242,7 +246,7 @@ export class NodeLinks {
         if (socket.alpnProtocol === LINK_PROTOCOL)
           acceptTlsLink(
             socket,
-            (link, greeting, keepalive) => this.#accept(link, greeting, socket, keepalive),
+            (link, greeting, keepalive) => this.#onGreeting({ link, greeting, socket, keepalive }),
             undefined,
             (greeting) => this.#getNatsRoute(greeting),
           );
@@ -427,9 +431,7 @@ export class NodeLinks {
 
   async #handleNotice(notice: Notice): Promise<boolean> {
     if (notice.kind === 'gateway') await this.#options.onGatewayChange?.(notice.from);
-    else if (notice.kind === 'hint') await this.#options.onHint?.(notice);
-    else if (!this.#runs.isAccepted(notice.from, notice.run)) return false;
-    else this.checkpoints.record(notice.from, notice.run, notice.checkpoint);
+    else await this.#options.onHint?.(notice);
     return true;
   }
 
@@ -467,6 +469,7 @@ export class NodeLinks {
       ...encodeRun(this.#options.run),
       checkpoints: this.checkpoints.greeting,
       features: CLOCK_CHECKPOINTS,
+      level: String(FEATURE_LEVEL_MAX),
     };
   }
 
@@ -506,22 +509,31 @@ export class NodeLinks {
     socket.once('close', () => this.#open.delete(link));
   }
 
-  /** `socket` is the connection dedicated to this Link. */
-  #accept(link: RelayLink, greeting: Greeting, socket: TLSSocket, keepalive: LinkKeepalive): void {
-    const { node = '', lane = '', features = '' } = greeting;
+  #onGreeting(inbound: InboundLink): void {
+    const { greeting, socket } = inbound;
+    const checked = this.#outdated.check(Number(greeting['node']), greeting);
+    if (typeof checked === 'boolean') this.#accept(inbound, checked);
+    else
+      void checked.then((isOutdated) => {
+        if (!socket.destroyed) this.#accept(inbound, isOutdated);
+      });
+  }
+
+  #accept({ link, greeting, socket, keepalive }: InboundLink, isOutdated: boolean): void {
+    const { node = '', lane = '' } = greeting;
     const from = Number(node);
+    const run = parseRun(greeting);
     const isKnown = isLane(lane) && Number.isInteger(from);
-    const rejection = isKnown ? this.#getRejection(from, greeting) : 'it runs a different version';
-    if (rejection === undefined && isLane(lane)) {
+    let rejection: string | undefined = OUTDATED;
+    if (!isOutdated && run !== undefined)
+      rejection = isKnown ? this.#getRejection(from, run, greeting) : 'it runs a different version';
+    if (rejection === undefined && run !== undefined && isLane(lane)) {
       this.refusals.delete(from);
-      this.#features.set(from, features.split(' '));
       const activity = this.#activity.get(from) ?? { heardMs: -Infinity };
       this.#activity.set(from, activity);
       keepalive.shareActivity(activity, { toleratesStalls: lane === 'gateway' });
       this.#trackLink(link, socket);
-      const run = parseRun(greeting);
-      if (run !== undefined && !socket.closed)
-        socket.once('close', this.#runs.trackLink(from, run));
+      if (!socket.closed) socket.once('close', this.#runs.trackLink(from, run));
       this.#options.accept(link, lane, from);
       return;
     }
@@ -532,7 +544,7 @@ export class NodeLinks {
     link.close(rejectionError(rejection ?? ''));
   }
 
-  #getRejection(from: number, greeting: Greeting): string | undefined {
+  #getRejection(from: number, run: Run, greeting: Greeting): string | undefined {
     const { cluster = '' } = greeting;
     if (this.#clusterId === '') return 'it is still starting';
     if (cluster !== this.#clusterId) {
@@ -541,10 +553,9 @@ export class NodeLinks {
         ? 'its data is from before the cluster was recovered'
         : 'its data belongs to another cluster';
     }
-    const run = parseRun(greeting);
     if (this.#runs.isRemoved(from, run)) return REMOVED;
     const rollback = this.checkpoints.getRejection(from, greeting['checkpoints']);
-    return rollback ?? (run === undefined ? undefined : this.#runs.getRejection(from, run));
+    return rollback ?? this.#runs.getRejection(from, run);
   }
 
   /** Logs once per reason, because a rejected node keeps retrying. */

@@ -1,7 +1,4 @@
-/**
- * Small JSON notifications between nodes, sent as gRPC calls on the node port. Connections stay open for a while,
- * because version 0.3.0 receives a checkpoint every second. Earlier versions reject the method without logging anything.
- */
+/** Small JSON notifications between nodes, sent as gRPC calls on the node port. Connections stay open for the next notice. */
 import {
   Client,
   status,
@@ -12,19 +9,14 @@ import {
   type sendUnaryData,
 } from '@grpc/grpc-js';
 import type { UserHint } from '../../core/wire/user-hint.ts';
-import { isUnknownMethod } from './admin-wire.ts';
 
 export type Notice =
   /** The sender was drained or undrained, or is shutting down. */
   | { readonly kind: 'gateway'; readonly from: number }
-  | ({ readonly kind: 'hint'; readonly from: number } & UserHint)
-  /** The sender's run with this name has durably reached the checkpoint (run-checkpoints.ts). */
-  | {
-      readonly kind: 'checkpoint';
-      readonly from: number;
-      readonly run: string;
-      readonly checkpoint: number;
-    };
+  | ({ readonly kind: 'hint'; readonly from: number } & UserHint);
+
+/** A node responds to this without doing anything, so it measures the cost of a call. */
+export const EMPTY_NOTICE = { kind: 'empty' } as const;
 
 const PATH = '/parley.broker.v1.LinkService/Notify';
 const DEADLINE_MS = 1000;
@@ -66,7 +58,11 @@ export class NoticeSender {
   }
 
   /** Resolves to true if the node accepted the notice in time. Never rejects. */
-  send(address: string, credentials: ChannelCredentials, notice: Notice): Promise<boolean> {
+  send(
+    address: string,
+    credentials: ChannelCredentials,
+    notice: Notice | typeof EMPTY_NOTICE,
+  ): Promise<boolean> {
     const open = this.#clients.get(address) ?? {
       client: new Client(address, credentials, this.#channelOptions),
       timeouts: 0,
@@ -78,9 +74,7 @@ export class NoticeSender {
       client.makeUnaryRequest(PATH, encode, decode, notice, deadline, (error, response) => {
         const isLate = error?.code === status.DEADLINE_EXCEEDED;
         open.timeouts = isLate ? open.timeouts + 1 : 0;
-        const isBroken = isLate
-          ? open.timeouts > TIMEOUTS_MAX
-          : error !== null && !isUnknownMethod(error);
+        const isBroken = isLate ? open.timeouts > TIMEOUTS_MAX : error !== null;
         if (isBroken && this.#clients.get(address) === open) {
           this.#clients.delete(address);
           client.close();
@@ -100,7 +94,7 @@ export class NoticeSender {
 function parseNotice(request: unknown): Notice | undefined {
   if (typeof request !== 'object' || request === null) return undefined;
   const fields: Readonly<Record<string, unknown>> = { ...request };
-  const { kind, from, run, checkpoint, userId, topic, data, deviceId, exceptDeviceId } = fields;
+  const { kind, from, userId, topic, data, deviceId, exceptDeviceId } = fields;
   if (typeof from !== 'number') return undefined;
   if (kind === 'gateway') return { kind, from };
   if (kind === 'hint' && typeof userId === 'string' && typeof topic === 'string')
@@ -113,7 +107,5 @@ function parseNotice(request: unknown): Notice | undefined {
       ...(typeof deviceId === 'string' && { deviceId }),
       ...(typeof data === 'string' && { data }),
     };
-  if (kind === 'checkpoint' && typeof run === 'string' && typeof checkpoint === 'number')
-    return { kind, from, run, checkpoint };
   return undefined;
 }

@@ -14,7 +14,6 @@ describe('checkpoints within a run', () => {
   let peerDir: string;
   /** Node 2, which watches node 1. */
   let peer: RunCheckpoints;
-  let linked: number[];
   /** Each announcement of node 1, with its file at that moment. */
   let announced: { readonly checkpoint: number; readonly file: string }[];
   let warnings: string[];
@@ -26,12 +25,6 @@ describe('checkpoints within a run', () => {
     const checkpoints = new RunCheckpoints({
       dataDir,
       run,
-      listPeers: () => (dataDir === ownDir ? linked : []),
-      announce: async (_, checkpoint) => {
-        announced.push({ checkpoint, file: readFile(ownDir) });
-        peer.record(1, run, checkpoint);
-        return true;
-      },
       log: { ...NOOP_LOGGER, warn: (message) => void warnings.push(message) },
     });
     checkpoints.setCluster(cluster);
@@ -39,16 +32,24 @@ describe('checkpoints within a run', () => {
     return checkpoints;
   }
 
+  /** Advances node 1's first run, and announces a new checkpoint as its store would. */
+  async function advance(own: RunCheckpoints, syncCount: number): Promise<void> {
+    const before = own.durable;
+    await own.advance(syncCount);
+    if (own.durable === before) return;
+    announced.push({ checkpoint: own.durable, file: readFile(ownDir) });
+    peer.record(1, 'first', own.durable);
+  }
+
   /** Restarts node 1 with the given file, and returns the peer's reason for rejecting it. */
   async function restartWith(file: string, run = 'next'): Promise<string | undefined> {
-    linked = [];
     writeFileSync(getFile(ownDir), file);
     return peer.getRejection(1, (await start(ownDir, run)).greeting);
   }
 
   beforeEach(async () => {
     [ownDir, peerDir] = [mkdtempSync(join(root, 'own-')), mkdtempSync(join(root, 'peer-'))];
-    [linked, announced, warnings] = [[2], [], []];
+    [announced, warnings] = [[], []];
     peer = await start(peerDir, 'peer');
   });
   after(() => rmSync(root, { recursive: true }));
@@ -56,7 +57,7 @@ describe('checkpoints within a run', () => {
   it('reveal a rollback, even after further restarts of either node', async () => {
     const own = await start(ownDir, 'first');
     const snapshot = readFile(ownDir);
-    await own.advance(1);
+    await advance(own, 1);
     assert.match((await restartWith(snapshot)) ?? '', /rolled back to a snapshot/);
     await peer.advance(0);
     peer = await start(peerDir, 'again');
@@ -65,8 +66,8 @@ describe('checkpoints within a run', () => {
 
   it('raise no alarm after a crash at the moment of an announcement', async () => {
     const own = await start(ownDir, 'first');
-    for (const syncCount of [1, 5, 5, 2]) await own.advance(syncCount);
-    assert.equal(announced.length, 4);
+    for (const syncCount of [1, 5, 5, 2]) await advance(own, syncCount);
+    assert.equal(announced.length, 3);
     for (const { checkpoint, file } of announced) {
       peer = await start(mkdtempSync(join(root, 'peer-')), 'peer');
       peer.record(1, 'first', checkpoint);
@@ -77,19 +78,18 @@ describe('checkpoints within a run', () => {
   it('are not announced while the disk rejects writes', async () => {
     const own = await start(ownDir, 'first');
     mkdirSync(`${getFile(ownDir)}.tmp`);
-    for (const syncCount of [1, 2]) await own.advance(syncCount);
-    assert.deepEqual([announced.length, warnings.length], [1, 1]);
+    for (const syncCount of [1, 2]) await advance(own, syncCount);
+    assert.deepEqual([announced.length, warnings.length], [0, 1]);
     rmSync(`${getFile(ownDir)}.tmp`, { recursive: true });
-    await own.advance(2);
+    await advance(own, 2);
     assert.equal(announced.at(-1)?.checkpoint, 2);
   });
 
-  it('accept an empty disk, a damaged file, an older version and a recovered cluster', async () => {
+  it('accept an empty disk, a damaged file and a recovered cluster', async () => {
     const own = await start(ownDir, 'first');
     const snapshot = readFile(ownDir);
-    await own.advance(1);
+    await advance(own, 1);
     for (const file of ['', '{"own":', 'null']) assert.equal(await restartWith(file), undefined);
-    assert.equal(peer.getRejection(1, undefined), undefined);
     await peer.advance(0);
     peer = await start(peerDir, 'again', 'ours.2');
     assert.equal(await restartWith(snapshot), undefined);
@@ -100,23 +100,18 @@ describe('checkpoints within a run', () => {
     for (let call = 0; call < 2; call++) await peer.advance(0);
     const before = readFile(peerDir);
     for (const syncCount of [1, 2, 2, 2]) {
-      await own.advance(syncCount);
+      await advance(own, syncCount);
       await peer.advance(0);
     }
     assert.equal(readFile(peerDir), before);
     assert.deepEqual(
       announced.map(({ checkpoint }) => checkpoint),
-      [1, 2, 3],
+      [2, 3],
     );
   });
 
-  it('are announced again to a peer that reconnects, and not written after a stop', async () => {
+  it('are not written after a stop', async () => {
     const own = await start(ownDir, 'first');
-    for (linked of [[2], [], [2]]) await own.advance(0);
-    assert.deepEqual(
-      announced.map(({ checkpoint }) => checkpoint),
-      [1, 1],
-    );
     const writing = own.advance(1);
     await own.stop();
     const last = readFile(ownDir);

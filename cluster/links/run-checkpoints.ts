@@ -1,7 +1,7 @@
 /**
  * Detects a disk that was rolled back to a snapshot taken during a run, which the start counter in known-runs.ts cannot
- * reveal. While its store is writing, a node increments a counter, syncs it to its disk, and only then announces it to
- * its peers. A crash or power failure therefore never leaves the counter below a value that a peer knows.
+ * reveal. While its store is writing, a node increments a counter, syncs it to its disk, and only then announces it in
+ * the store's `clock` records. A crash or power failure therefore never leaves the counter below a value that a peer knows.
  *
  *   checkpoints.json  {own: [[run name, checkpoint]], cluster, peers: {number: [run name, checkpoint]}}
  */
@@ -23,10 +23,6 @@ interface RunCheckpointsOptions {
   readonly dataDir: string;
   /** The name of this node's current run. */
   readonly run: string;
-  /** Lists the older peers, which do not read the checkpoint from the store's `clock` record. */
-  readonly listPeers: () => readonly number[];
-  /** Resolves to true if the peer recorded the checkpoint. Never rejects. */
-  readonly announce: (peer: number, checkpoint: number) => Promise<boolean>;
   readonly log: Logger;
 }
 
@@ -51,8 +47,6 @@ export class RunCheckpoints {
   #arePeersSaved = true;
   /** The number of `advance` calls since the sync count last changed. */
   #quietCalls = 0;
-  /** The last checkpoint that each peer has confirmed. */
-  readonly #announced = new Map<number, number>();
   #saving: Promise<void> | undefined;
   #isFailing = false;
   #isStopped = false;
@@ -97,7 +91,7 @@ export class RunCheckpoints {
   }
 
   /**
-   * Writes a checkpoint if the store's sync count has changed, and announces it. Call this periodically, and only while
+   * Writes a checkpoint if the store's sync count has changed. Call this periodically, and only while
    * holding the store's lock. Resolves when the checkpoint is on disk, and never rejects.
    */
   async advance(syncCount: number): Promise<void> {
@@ -108,12 +102,6 @@ export class RunCheckpoints {
       await this.#saving;
       this.#saving = undefined;
     }
-    if (this.#isStopped) return;
-    const peers = this.#options.listPeers();
-    // A peer that disconnected may have crashed before it saved the announcement.
-    for (const peer of this.#announced.keys())
-      if (!peers.includes(peer)) this.#announced.delete(peer);
-    for (const peer of peers) void this.#announce(peer);
   }
 
   /** Waits for a write in progress, so that it cannot overwrite the file of the directory's next owner. */
@@ -146,12 +134,6 @@ export class RunCheckpoints {
         });
       this.#isFailing = true;
     }
-  }
-
-  async #announce(peer: number): Promise<void> {
-    const checkpoint = this.#durable;
-    if (checkpoint === (this.#announced.get(peer) ?? 0)) return;
-    if (await this.#options.announce(peer, checkpoint)) this.#announced.set(peer, checkpoint);
   }
 
   #read(): CheckpointFile {

@@ -10,6 +10,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FEATURE_LEVEL_MIN } from '../../broker/conversation/features.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import { createExclusive } from '../../storage-engine/exclusive-file.ts';
@@ -57,9 +58,12 @@ export async function discoverCluster(options: DiscoveryOptions): Promise<void> 
     );
     // Prefer the latest epoch, because a node that was offline during a recovery still has the old identity. Within an
     // epoch, prefer the file from a node that has its upgrade on hold or runs the previous version, because all nodes
-    // can read that file.
+    // can read that file. Then prefer a file that spares this node the level barrier.
     const [known] = members.toSorted(
-      (a, b) => parseEpoch(b) - parseEpoch(a) || parseLevel(a) - parseLevel(b),
+      (a, b) =>
+        parseEpoch(b) - parseEpoch(a) ||
+        parseLevel(a) - parseLevel(b) ||
+        parseShardLevel(b) - parseShardLevel(a),
     );
     if (known !== undefined) {
       const isFounding =
@@ -151,7 +155,11 @@ function parseEpoch({ clusterFile }: Introduction): number {
 }
 
 function parseLevel({ clusterFile }: Introduction): number {
-  return Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0);
+  return Math.max(FEATURE_LEVEL_MIN, Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0));
+}
+
+function parseShardLevel({ clusterFile }: Introduction): number {
+  return Number(/"shardLevel":(\d+)/.exec(clusterFile)?.[1] ?? 0);
 }
 
 /** Builds this node's response to a cluster discovery request. */

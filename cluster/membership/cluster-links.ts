@@ -142,12 +142,17 @@ export class ClusterLinks {
     membership.assertNodeIdsFit(cluster.level);
     if (hasRole(config, 'broker'))
       assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
-    await this.#calls.setIntroduction(readIntroduction(config.dataDir));
+    await this.updateIntroduction();
     if (hasRole(config, 'broker')) await this.#recoveries.assertCurrentEpoch();
     await this.#startFence(cluster);
     await this.#calls.setCluster(formatIdentity(cluster));
     await membership.join(hasMarker(config.dataDir, 'joining'));
     await this.#updateDistantPeers();
+  }
+
+  /** Call this after changing the cluster file, which new nodes copy. */
+  updateIntroduction(): Promise<void> {
+    return this.#calls.setIntroduction(readIntroduction(this.#options.config.dataDir));
   }
 
   /** Keeps the node's map and its own entry up to date from now on. */
@@ -219,7 +224,7 @@ export class ClusterLinks {
     try {
       if (!(await led) || !hasMarker(dataDir, 'founding')) return;
       removeMarker(dataDir, 'founding');
-      await this.#calls.setIntroduction(readIntroduction(dataDir));
+      await this.updateIntroduction();
     } catch (error) {
       log.warn('could not notify other nodes that the cluster is running', {
         cause: String(error),

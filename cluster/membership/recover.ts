@@ -136,6 +136,7 @@ export async function recoverNode(
         ...assignment,
         epoch,
         isForced,
+        shardLevel: old.shardLevel,
         map: firstMap,
         createMachine: () => new PackedConversationMachine(),
         onBegin,

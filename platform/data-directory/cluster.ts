@@ -3,7 +3,7 @@
  * start and stored next to the data, with the key wrapped by the key-encryption key. The first entries of the logs
  * contain the same values.
  *
- * The format is JSON: {version: 2, level, clusterId, epoch, shards, initialShards?, hashKey, recovered?, engine?, encryption?, smallFirstShard?}. IDs are
+ * The format is JSON: {version: 2, level, shardLevel?, clusterId, epoch, shards, initialShards?, hashKey, recovered?, engine?, encryption?, smallFirstShard?}. IDs are
  * hex-encoded, and `hashKey` is wrapped and base64-encoded. `recovered` is true once `parley recover` has started a new
  * epoch. `engine` is true if the epoch started on a log engine. `encryption` is "optional" if that is the cluster's
  * default for PARLEY_ENCRYPTION.
@@ -57,6 +57,8 @@ export interface Cluster {
    * use the data.
    */
   readonly level: number;
+  /** A feature level that every shard is known to have reached. Absent until a node has confirmed one. */
+  readonly shardLevel?: number;
 }
 
 interface ClusterOptions {
@@ -118,6 +120,12 @@ export function openCluster(options: ClusterOptions): Cluster {
 export function saveFeatureLevel(dataDir: string, cluster: Cluster, wrap: SecretWrap): void {
   if (readCluster(dataDir, wrap).level < cluster.level)
     writeFileAtomic(join(dataDir, CLUSTER_FILE), serializeCluster(cluster, wrap));
+}
+
+/** Records that every shard has reached this feature level. */
+export function saveShardLevel(dataDir: string, shardLevel: number, wrap: SecretWrap): void {
+  const cluster = { ...readCluster(dataDir, wrap), shardLevel };
+  writeFileAtomic(join(dataDir, CLUSTER_FILE), serializeCluster(cluster, wrap));
 }
 
 /** Returns the identity that nodes compare before they communicate. */
@@ -186,6 +194,7 @@ function readClusterFile(path: string, wrap: SecretWrap): Cluster {
     beginsOnEngine: fields['engine'] === true,
     encryptionDefault: fields['encryption'] === 'optional' ? 'optional' : 'off',
     level,
+    ...(typeof fields['shardLevel'] === 'number' && { shardLevel: fields['shardLevel'] }),
   };
 }
 
@@ -207,12 +216,12 @@ function createClusterFile(path: string, cluster: Cluster, wrap: SecretWrap): bo
 
 function serializeCluster(cluster: Cluster, wrap: SecretWrap): string {
   const sealed = Buffer.from(wrap.wrap(cluster.hashKey)).toString('base64');
-  const { epoch, shards, isRecovered, beginsOnEngine, level } = cluster;
+  const { epoch, shards, isRecovered, beginsOnEngine, level, shardLevel } = cluster;
   const clusterId = hex(cluster.clusterId);
   const known =
     level === FEATURE_LEVEL.first
       ? { version: 1, clusterId, epoch, shards, sealed }
-      : { version: VERSION, level, clusterId, epoch, shards, hashKey: sealed };
+      : { version: VERSION, level, shardLevel, clusterId, epoch, shards, hashKey: sealed };
   const marks = { recovered: isRecovered || undefined, engine: beginsOnEngine || undefined };
   const encryption = cluster.encryptionDefault === 'off' ? undefined : cluster.encryptionDefault;
   const layout = {

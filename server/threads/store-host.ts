@@ -264,6 +264,18 @@ export class StoreHost {
     return this.#requireStore().report(scope);
   }
 
+  /** Returns the feature level that each local replica has applied, or 0 if the replica has no usable state. */
+  async getFeatureLevels(): Promise<readonly number[]> {
+    const store = this.#requireStore();
+    return store
+      .report()
+      .shards.map(({ shard, isAbsent, isPassive }) =>
+        isAbsent || isPassive === true
+          ? 0
+          : (store.units[shard]?.machine.settings.featureLevel ?? 0),
+      );
+  }
+
   /** Returns true while the store rejects sends because its disk is nearly full. */
   async isDiskLow(): Promise<boolean> {
     return this.#requireStore().budget.isDiskLow;

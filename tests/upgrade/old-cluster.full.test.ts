@@ -1,0 +1,136 @@
+// @requires git-history
+// @no-rerun
+// @covers cluster/membership server/node server/startup-barrier cluster/links/outdated-nodes
+// @covers platform/database/migrations broker/conversation storage-engine/ services/recovery/backup
+/** Starts this version on the data and backups of a 0.6.0 cluster: three brokers, and a node that only serves. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterEach, beforeEach, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { getRelease } from '../../tools/releases.ts';
+import { BackedUpCluster, WAIT } from '../cluster/backed-up-cluster.ts';
+import { HOLD, assertStartFails, runDataset } from './upgrade-steps.ts';
+import { CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
+
+const BROKERS = [1, 2, 3];
+const GATEWAY = 4;
+const NODES = [...BROKERS, GATEWAY];
+
+describe('a cluster of version 0.6.0', function () {
+  this.timeout(4 * WAIT.timeoutMs);
+  let cluster: BackedUpCluster;
+  let released: Version;
+
+  function createNodes(version?: Version): void {
+    const lists = {
+      PARLEY_CLUSTER_NODES: cluster.list(...BROKERS),
+      PARLEY_CLUSTER_GATEWAYS: cluster.list(GATEWAY),
+      PARLEY_LOG_LEVEL: 'info',
+    };
+    cluster.create(1, { ...lists, ...cluster.storage }, version);
+    for (const id of [2, 3]) cluster.create(id, { ...lists, PARLEY_ROLES: 'broker' }, version);
+    cluster.create(
+      GATEWAY,
+      { ...lists, ...cluster.storage, PARLEY_ROLES: 'gateway,worker' },
+      version,
+    );
+  }
+
+  function installCurrentVersion(ids: readonly number[]): void {
+    for (const id of ids) cluster.node(id).command = CURRENT_VERSION;
+  }
+
+  async function waitForLog(id: number, words: RegExp): Promise<void> {
+    await waitFor(() => words.test(cluster.node(id).log), `${words} on node ${id}`, WAIT);
+  }
+
+  async function assertWhole(): Promise<void> {
+    await cluster.assertTexts(GATEWAY, ['before']);
+    await runDataset('check', cluster.node(1).url, cluster.root);
+    await cluster.send(GATEWAY, 'after');
+    await cluster.assertTexts(1, ['before', 'after']);
+  }
+
+  beforeEach(async () => {
+    cluster = new BackedUpCluster();
+    released = await extractRelease(getRelease('0.6.0').commit);
+    await cluster.prepare();
+    createNodes(released);
+    await cluster.start(NODES);
+    await cluster.signUp(GATEWAY);
+    await runDataset('fill', cluster.node(1).url, cluster.root);
+    await cluster.send(GATEWAY, 'before');
+  });
+  afterEach(async function () {
+    if (this.currentTest?.isFailed() === true) process.stderr.write(cluster.formatLogs());
+    await cluster.remove();
+  });
+
+  it('opens whole after a stop, but serves only once every broker is upgraded', async () => {
+    // Broker 3 is forgotten, and keeps running.
+    const upgraded = [1, 2, GATEWAY];
+    for (const id of upgraded) assert.equal(await cluster.node(id).stop(), 0);
+    await assertStartFails(
+      cluster.node(1),
+      CURRENT_VERSION,
+      /cannot be held.*stop every node/,
+      HOLD,
+    );
+    installCurrentVersion(upgraded);
+    for (const id of upgraded) cluster.node(id).spawn();
+
+    const reason =
+      /waiting for shards 0, 1, 2, 3 to confirm feature level 12: stop node 3 and start/;
+    for (const id of upgraded) {
+      await waitForLog(id, reason);
+      const { url, readyLine } = cluster.node(id);
+      const readReadiness = async (): Promise<string> => (await fetch(`${url}/readyz`)).text();
+      await waitFor(async () => reason.test(await readReadiness().catch(String)), '/readyz', WAIT);
+      assert.equal(readyLine, '');
+    }
+    assert.equal((await fetch(`${cluster.node(GATEWAY).url}/v1/meta`)).status, 503);
+    await waitForLog(1, /"from":3,"why":"it runs a version before 0\.7\.0/);
+    await waitForLog(3, /rejected this node: it runs a version before 0\.7\.0/);
+    const doctor = await cluster.attempt(1, ['doctor']);
+    assert.match(doctor.out, reason);
+    assert.match(doctor.out, /upgrade that node, and keep its data directory/);
+
+    // A node that is stopped or crashes during the wait resumes it.
+    assert.equal(await cluster.node(GATEWAY).stop(), 0);
+    await cluster.node(1).kill();
+    await cluster.node(3).stop();
+    await waitForLog(2, /start brokers 1, 3/);
+    installCurrentVersion([3]);
+    await cluster.start([1, 3, GATEWAY]);
+    await assertWhole();
+  });
+
+  it('opens whole after a kill, and then starts without a majority of its brokers', async () => {
+    await Promise.all(NODES.map((id) => cluster.node(id).kill()));
+    installCurrentVersion(NODES);
+    await cluster.start(NODES);
+    await assertWhole();
+
+    await Promise.all(NODES.map((id) => cluster.node(id).kill()));
+    await cluster.start([2, GATEWAY]);
+    for (const id of [2, GATEWAY]) assert.doesNotMatch(cluster.node(id).log, /not serving yet/);
+    await cluster.start([3]);
+    await cluster.assertTexts(GATEWAY, ['before', 'after']);
+  });
+
+  it('is restored whole from its backup', async () => {
+    const cli = join(released.at(-1) ?? '', '../../tools/parley.ts');
+    await promisify(execFile)(process.execPath, [cli, 'backup', 'to', cluster.place], {
+      env: { ...process.env, ...cluster.node(1).settings },
+    });
+    await cluster.loseEverything();
+    createNodes();
+    await cluster.run(1, ['restore', cluster.place]);
+    await cluster.start(NODES);
+    await waitForLog(1, /every shard is at feature level 12/);
+    await cluster.waitForReplicas(BROKERS);
+    await assertWhole();
+  });
+});
