@@ -94,7 +94,7 @@ async function findUnconfirmedShards(
 }
 
 async function surveyNodes(options: LevelBarrierOptions): Promise<NodeSurvey> {
-  const nodes = options.listOtherNodes();
+  const nodes = options.listOtherNodes().toSorted((a, b) => a - b);
   const levels = new Map<number, number>();
   await waitForResponses(
     options.timers,

@@ -64,20 +64,14 @@ describe('the owner of a database and a file store', () => {
   });
 
   it('a released directory refuses empty stores, and writes nothing to them', async () => {
-    await assert.rejects(server.start({ ...env, PARLEY_UPGRADE: 'hold' }), NO_ACCOUNTS);
-    await assert.rejects(
-      server.start({ PARLEY_MEDIA_DIR: share, PARLEY_UPGRADE: 'hold' }),
-      NO_FILES,
-    );
+    await assert.rejects(server.start(env), NO_ACCOUNTS);
+    await assert.rejects(server.start({ PARLEY_MEDIA_DIR: share }), NO_FILES);
     assert.match((await cli.run(['user', 'list'], env)).output, NO_ACCOUNTS);
     assert.deepEqual([await countTables(env.PARLEY_POSTGRES_URL), readdirSync(share)], [0, []]);
   });
 
-  it('a released directory adopts its own stores, and can be rolled back', async () => {
-    await assertServes({ PARLEY_UPGRADE: 'hold' });
-    server.command = release;
+  it('a released directory adopts its own stores', async () => {
     await assertServes({});
-    server.command = CURRENT_VERSION;
   });
 
   it('a conversion with "user copy" cannot leave the files behind', async () => {

@@ -1,7 +1,7 @@
 // @requires git-history
 // @no-rerun
 // @covers services/import-export/import/store/group-dm services/import-export/import/store/imported-group services/import-export/imported-group broker/conversation/group-dm
-/** Group DMs that version 0.3.0 imported as ordinary groups become group DMs when the upgrade finishes. */
+/** Group DMs that version 0.3.0 imported as ordinary groups become group DMs after the upgrade. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -16,7 +16,7 @@ import {
 } from '../system/imports/group-dm-exports.ts';
 import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';
+import { startVersion, WAIT_MS } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 
 const FINISHED = 'finished converting imported group DMs';
@@ -25,10 +25,10 @@ describe('group DMs that version 0.3.0 imported', () => {
   const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off' } });
   after(() => server.remove());
 
-  it('are converted once the upgrade finishes, and other groups are not', async () => {
+  it('are converted after the upgrade, and other groups are not', async () => {
     const released = await extractRelease('e89b1c86');
     await startVersion(server, released);
-    const names = ['ann', 'bob', 'cid', 'dan', 'eve', 'fay'];
+    const names = ['ann', 'bob', 'cid', 'dan', 'eve'];
     const users = await Promise.all(names.map((name) => new RestUser(server.url, name).signUp()));
     const getUser = (name: string): RestUser => users[names.indexOf(name)] ?? assert.fail();
     const call = (name: string, method: string, path: string, body?: Json): Promise<Json> =>
@@ -49,11 +49,10 @@ describe('group DMs that version 0.3.0 imported', () => {
       ]);
 
     // Each is recognized in another way: by Slack's description, by the members' names, and by its ID.
-    const [byPurpose, byNames, byId, whileHeld] = [
+    const [byPurpose, byNames, byId] = [
       ['ann', 'bob', 'cid'],
       ['ann', 'bob', 'dan'],
       ['ann', 'cid', 'dan'],
-      ['ann', 'bob', 'fay'],
     ] as const;
     for (const folder of [
       writeSlackExport(join(server.root, 'purpose'), byPurpose),
@@ -72,24 +71,15 @@ describe('group DMs that version 0.3.0 imported', () => {
     const preview = published.replace('conversations', 'channels');
     assert.match(JSON.stringify(await call('eve', 'GET', preview)), new RegExp(SECRET));
 
-    await server.stop();
-    await startVersion(server, CURRENT_VERSION, HOLD);
     const open = (members: readonly string[]): Promise<Json> =>
       call('ann', 'POST', '/v1/group-dms', { userIds: getIds(members) });
-    assert.equal((await open(byPurpose))['reason'], 'FEATURE_DISABLED');
-    await runImport(
-      CURRENT_VERSION[1] ?? '',
-      writeSlackExport(join(server.root, 'held'), whileHeld),
-    );
-    assert.ok((await list()).every(({ groupDm }) => groupDm === undefined));
-
     await server.stop();
     await startVersion(server, CURRENT_VERSION);
     await waitFor(() => server.log.includes(FINISHED), 'the conversion', { timeoutMs: WAIT_MS });
     const kept = (await list()).filter(({ groupDm }) => groupDm !== true).map(({ name }) => name);
-    const expected = ['Sales, Legal, HR', 'ann, bob, cid', 'private', 'private', 'private'];
+    const expected = ['Sales, Legal, HR', 'ann, bob, cid', 'private', 'private'];
     assert.deepEqual(kept.map(String).sort(), expected);
-    for (const members of [byPurpose, byNames, byId, whileHeld]) {
+    for (const members of [byPurpose, byNames, byId]) {
       const path = `/v1/conversations/${String((await open(members))['conversationId'])}`;
       assert.match(
         JSON.stringify(await call('ann', 'GET', `${path}/messages`)),

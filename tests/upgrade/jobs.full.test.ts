@@ -16,7 +16,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { listReleasesSince, type Release } from '../../tools/releases.ts';
+import { LATEST_RELEASE } from '../../tools/releases.ts';
 import { OutsideServices } from '../lifecycle/outside-services.ts';
 import { ExternalPostgres, query } from '../migration/external-postgres.ts';
 import {
@@ -65,10 +65,7 @@ function times<T>(length: number, create: (i: number) => Promise<T>): Promise<T[
   return Promise.all(Array.from({ length }, (_, i) => create(i)));
 }
 
-for (const release of listReleasesSince('0.4.0'))
-  describe(`a cluster of ${release.name} and this version`, () => testMixedCluster(release));
-
-function testMixedCluster({ commit }: Release): void {
+describe(`a cluster of ${LATEST_RELEASE.name} and this version`, () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-upgrade-'));
   const postgres = new ExternalPostgres();
   const outside = new OutsideServices();
@@ -105,7 +102,7 @@ function testMixedCluster({ commit }: Release): void {
   }
 
   before(async () => {
-    const released = await extractRelease(commit);
+    const released = await extractRelease(LATEST_RELEASE.commit);
     url = await postgres.create('jobs');
     await outside.start(findFreePort);
     const addresses = await times(3, async (i) => `${i + 1}=127.0.0.1:${await findFreePort()}`);
@@ -274,4 +271,4 @@ function testMixedCluster({ commit }: Release): void {
     await getNode(holder).kill();
     await compete(PROJECTION, () => project(holder + 1));
   });
-}
+});

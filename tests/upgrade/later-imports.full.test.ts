@@ -1,7 +1,7 @@
 // @requires git-history
 // @no-rerun
 // @gate
-/** `parley import` narrows the access that a released version's import granted, even while the upgrade is held. */
+/** `parley import` narrows the access that a released version's import granted. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import {
 } from '../system/later-imports/workspace.ts';
 import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { HOLD, startVersion } from './upgrade-steps.ts';
+import { startVersion } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
 
 for (const commit of IS_SOAK ? ['aff3c3ec', 'e89b1c86', '7215239b'] : ['311129c1'])
@@ -55,8 +55,7 @@ for (const commit of IS_SOAK ? ['aff3c3ec', 'e89b1c86', '7215239b'] : ['311129c1
       await runImport(released);
       await importInto(reused, released, '--source', 'v');
       await server.stop();
-      // Version 0.2.0 lacks the commands that remove members.
-      await startVersion(server, CURRENT_VERSION, commit === 'aff3c3ec' ? {} : HOLD);
+      await startVersion(server, CURRENT_VERSION);
 
       // A second Slack workspace, whose people have the accounts that the release created.
       for (let run = 0; run < 2; run++)

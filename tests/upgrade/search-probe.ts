@@ -1,11 +1,10 @@
-/** Checks that search keeps working on both old and new nodes while the index format is being migrated. */
+/** Checks that search keeps working on both old and new nodes during a rolling upgrade. */
 import assert from 'node:assert/strict';
 import { call, createUsers } from '../harness/users/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { WAIT_MS } from './upgrade-steps.ts';
 
-/** Every version can find the whole word, but only the current index format can find its second half. */
-export const WORD = 'Spülmaschine';
+const WORD = 'Spülmaschine';
 export const PART_OF_WORD = 'maschine';
 
 export class SearchProbe {

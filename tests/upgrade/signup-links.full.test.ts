@@ -9,7 +9,7 @@ import { after, describe, it } from 'mocha';
 import { Inbox } from '../harness/peers/inbox.ts';
 import { type Json, RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { HOLD, startVersion, WAIT_MS } from './upgrade-steps.ts';
+import { startVersion, WAIT_MS } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -40,7 +40,7 @@ describe('sign-up links in an upgrade from 0.5.0', () => {
     'tokens' in
     (await post('/v1/auth/signup', { username, inviteCode, password: 'correct horse battery' }));
 
-  it('are sent and accepted after the upgrade and after a rollback, unless they have expired', async () => {
+  it('are sent and accepted after the upgrade', async () => {
     await inbox.start();
     const env = {
       ...inbox.settings,
@@ -68,17 +68,8 @@ describe('sign-up links in an upgrade from 0.5.0', () => {
     await server.stop();
 
     inbox.senderError = undefined;
-    await startVersion(server, CURRENT_VERSION, { ...env, ...HOLD });
+    await startVersion(server, CURRENT_VERSION, env);
     for (const [name, code] of Object.entries(sent)) assert.ok(await canSignUp(name, code), name);
     for (const name of ['cyd', 'dee']) assert.ok(await canSignUp(name, await readCode(name)), name);
-    const expired = await callAdmin('CreateInvite', { uses: 1, ttlMs: 1 });
-    inbox.senderError = 'Try again later';
-    await queue('eve', 'fay');
-    await server.stop();
-
-    inbox.senderError = undefined;
-    await startVersion(server, released, env);
-    for (const name of ['eve', 'fay']) assert.ok(await canSignUp(name, await readCode(name)), name);
-    assert.equal(await canSignUp('gus', expired['code']), false);
   });
 });

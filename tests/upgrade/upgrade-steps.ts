@@ -8,9 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { call } from '../harness/users/accounts.ts';
 import { LOAD_SETTINGS } from '../harness/settings.ts';
-import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import type { Release } from '../../tools/releases.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import { NEMESIS_ENV, assertGuarantees, type Load } from '../system/crashes/nemesis-run.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
@@ -24,11 +23,6 @@ export const WAIT_MS = 120_000;
 const COMPAT_SCRIPT = fileURLToPath(new URL('../compat/world.mjs', import.meta.url));
 const COMMITS_A_STEP = 40;
 const run = promisify(execFile);
-
-/** An upgrade from the first disk format converts the state store, so it cannot be held or rolled back. */
-export function canHoldUpgrade({ featureLevel }: Release): boolean {
-  return featureLevel > FEATURE_LEVEL.first;
-}
 
 /** Disables the limits meant for human users, and flushes often enough that each version reads state written by the other. */
 export function buildSettings(): Readonly<Record<string, string>> {
