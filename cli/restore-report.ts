@@ -1,9 +1,7 @@
 /** Explains what `parley restore` did to accounts and files, and what the operator must still do. */
-import type {
-  NoticeKind,
-  SessionReport,
-} from '../services/recovery/backup/restore/restore-report.ts';
+import type { SessionReport } from '../services/recovery/backup/restore/restore-report.ts';
 import type { RestoreResult } from '../services/recovery/backup/restore/restore.ts';
+import type { NoticeKind } from '../platform/database/restore-notices.ts';
 import { formatTimestamp } from './backup-support.ts';
 import { escapeControls, pluralize } from './output.ts';
 

@@ -48,11 +48,19 @@ const NODE = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
     backfills: durable('keepNewest', 'recreated', 'noUserIds'),
-    live_settings: durable('custom', 'administration', 'noUserIds'),
-    'parley_consumers.positions': derived('noUserIds'),
+    live_settings: durable(
+      async () => (await import('../platform/config/restore.ts')).LIVE_SETTINGS_RULE,
+      'administration',
+      'noUserIds',
+    ),
+    'parley_consumers.positions': { ...derived('noUserIds'), hasShardRows: true },
     'parley_consumers.workers': temporary('noUserIds'),
     table_walks: temporary('noUserIds'),
-    losses: durable('custom', 'administration', 'noUserIds'),
+    losses: durable(
+      async () => (await import('./recovery/inventory/restore.ts')).LOSSES_RULE,
+      'administration',
+      'noUserIds',
+    ),
     lost_files: durable('keepNewest', 'administration', 'noUserIds'),
     write_counters: durable('keepNewest', 'administration', 'noUserIds'),
   },
@@ -67,7 +75,36 @@ export const TABLES: ReadonlyMap<string, TableDeclaration> = new Map(
   DECLARATIONS.flatMap(({ tables }) => Object.entries(tables)),
 );
 
-/** The tables that need their own rule in recovery/backup/restore/restore-database-rules.ts. */
-export type CustomMergedTable<T = (typeof ALL)[number]['tables']> = T extends unknown
-  ? { [Name in keyof T]: T[Name] extends { restore: 'custom' } ? Name : never }[keyof T]
-  : never;
+/** A restore merges these tables first, because their rules read each other's results. The others follow in the order of `TABLES`. */
+export const RESTORED_FIRST: readonly TableName[] = [
+  'erasures',
+  'users',
+  'sessions',
+  'account_claims',
+  'signup_codes',
+  'applications',
+  'service_tokens',
+  'factors',
+  'provider_accounts',
+  'user_mails',
+  'account_keys',
+  'vault_entries',
+  'contacts',
+  'losses',
+  'holds',
+  'live_settings',
+  'notification_settings',
+  'custom_emoji',
+  'user_groups',
+  'user_group_members',
+  'user_data',
+  'scheduled_items',
+  'media',
+  'media_uses',
+  'parley_webhooks.webhooks',
+  'parley_webhooks.deliveries',
+  'parley_events.groups',
+  'parley_events.recorded',
+];
+
+type TableName<T = (typeof ALL)[number]['tables']> = T extends unknown ? keyof T : never;

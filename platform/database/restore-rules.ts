@@ -6,11 +6,12 @@
  *
  * - `base_NAME` and `next_NAME` hold the backups before and after the restore point.
  * - `returned` lists the erased accounts that return, and `erased_accounts` lists the `user_id` of those that do not.
- * - `file_events` has the `subject`, `type` and `happened_at` of the known uploads and deletions of files.
+ * - `file_events` has the `subject`, `type` and `happened_at` of the recorded events of files.
  *
  * In the statements, `t` is the real table, `b` is the base and `n` is the next backup.
  */
 import type { DatabaseSession } from './database.ts';
+import type { FieldCipher } from './field-cipher.ts';
 
 /** The times are SQL expressions. */
 export interface RestorePoint {
@@ -32,14 +33,15 @@ export interface RestorePoint {
   readonly keepSessions?: boolean | undefined;
 }
 
+/** The times are SQL expressions. */
 export interface PrepareOptions extends RestorePoint {
   /** The time of the next backup, or of the base if there is none. */
   readonly nextAt: string;
   /** The time of the wanted base, if damage forced a base from an earlier epoch. */
   readonly skippedBaseAt: string | undefined;
-  /** Decrypts a key that the key file wraps. */
-  readonly unwrapKey: (wrapped: Uint8Array) => Uint8Array;
-  /** Loads a table of the backup before the base into `target`. Rows that are damaged or in no backup are omitted. */
+  /** The cipher of the accounts. */
+  readonly cipher: FieldCipher;
+  /** Loads a table of the backup before the base into `target`, as far as that backup exists and is intact. */
   readonly loadPrevious: (table: string, target: string) => Promise<void>;
 }
 

@@ -12,7 +12,7 @@ export type StateKind = 'durable' | 'derived' | 'temporary';
 /** The README explains each rule. */
 export type StandardRule = 'keepNewest' | 'discard' | 'rewind' | 'rewindPerUser';
 /** A function imports the rule from the feature's `restore.ts`, which only a restore needs. */
-type RestoreRule = StandardRule | 'custom' | (() => Promise<MergeRule>);
+type RestoreRule = StandardRule | (() => Promise<MergeRule>);
 export type ExportRule = 'exported' | keyof typeof OMISSIONS;
 type ErasureRule = 'noUserIds' | 'cascade' | 'erasedByCode' | 'retained';
 
@@ -31,11 +31,11 @@ export interface TableDeclaration {
   readonly hasShardRows?: true;
 }
 
-export function durable<Rule extends RestoreRule>(
-  restore: Rule,
+export function durable(
+  restore: RestoreRule,
   exported: ExportRule,
   erasure: ErasureRule,
-): TableDeclaration & { readonly restore: Rule } {
+): TableDeclaration {
   return { kind: 'durable', restore, export: exported, erasure };
 }
 

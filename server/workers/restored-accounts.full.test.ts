@@ -5,11 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { MERGE_RULES } from '../../services/recovery/backup/restore/restore-database-rules.ts';
-import {
-  CREATE_NOTICES,
-  readNotices,
-} from '../../services/recovery/backup/restore/restore-report.ts';
+import { readNotices } from '../../services/recovery/backup/restore/restore-report.ts';
 import {
   createDurableTables,
   withDatabase,
@@ -17,12 +13,14 @@ import {
 import type { Database } from '../../platform/database/database.ts';
 import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
 import { readAnyRow } from '../../services/recovery/inventory/store-contents.ts';
+import { copyTables, verifyTables } from '../../services/recovery/migration/copy-tables.ts';
+import { EmbeddedPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { CREATE_NOTICES } from '../../platform/database/restore-notices.ts';
 import {
   CREATE_UNDONE_ERASURES,
   UNDONE_ERASURES,
-} from '../../services/recovery/inventory/tables.ts';
-import { copyTables, verifyTables } from '../../services/recovery/migration/copy-tables.ts';
-import { EmbeddedPostgres } from '../../platform/postgres/embedded-postgres.ts';
+} from '../../services/accounts/identity/erasure/undone-erasures.ts';
+import { SERVICE_TOKENS_RULE } from '../../services/accounts/identity/service-tokens/restore.ts';
 
 describe('a restored database', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'parley-restored-'));
@@ -54,7 +52,7 @@ describe('a restored database', () => {
     const statements = [
       CREATE_NOTICES,
       `insert into ${table} values (gen_random_uuid(), 'during', '', '', to_timestamp(2))`,
-      ...MERGE_RULES[table].build({
+      ...SERVICE_TOKENS_RULE.build({
         ...{ at, wantedAt: at, baseAt: at, startAt: at, endAt: 'to_timestamp(3)', baseEpoch: 1 },
         ...{ undoesEdits: true, eraseAgain: false, table, base: '', next: '', same: () => '' },
       }),

@@ -8,8 +8,12 @@ import { COLLECTION_JOB, FILE_NAMES_JOB, PROCESSING_JOB } from './contract.ts';
 export const MEDIA = {
   schema: undefined,
   tables: {
-    media: durable('custom', 'exported', 'retained'),
-    media_uses: durable('custom', 'exported', 'noUserIds'),
+    media: durable(async () => (await import('./restore.ts')).MEDIA_RULE, 'exported', 'retained'),
+    media_uses: durable(
+      async () => (await import('./restore.ts')).MEDIA_USES_RULE,
+      'exported',
+      'noUserIds',
+    ),
     media_positions: derived('noUserIds'),
     media_quotas: durable('rewindPerUser', 'administration', 'cascade'),
   },

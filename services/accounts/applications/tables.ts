@@ -2,5 +2,9 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const APPLICATION_TABLES = {
-  applications: durable('custom', 'applications', 'erasedByCode'),
+  applications: durable(
+    async () => (await import('./restore.ts')).APPLICATIONS_RULE,
+    'applications',
+    'erasedByCode',
+  ),
 };

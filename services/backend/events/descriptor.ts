@@ -7,9 +7,17 @@ import { LAG_JOB, STATUS_JOB } from './contract.ts';
 export const EVENTS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
-    'parley_events.groups': durable('custom', 'integrations', 'noUserIds'),
+    'parley_events.groups': durable(
+      async () => (await import('./restore.ts')).GROUPS_RULE,
+      'integrations',
+      'noUserIds',
+    ),
     'parley_events.event_losses': durable('keepNewest', 'integrations', 'noUserIds'),
-    'parley_events.recorded': durable('custom', 'integrations', 'erasedByCode'),
+    'parley_events.recorded': durable(
+      async () => (await import('./restore.ts')).RECORDED_RULE,
+      'integrations',
+      'erasedByCode',
+    ),
     'parley_events.statuses': durable('keepNewest', 'integrations', 'erasedByCode'),
     'parley_events.streams': temporary('noUserIds'),
   },

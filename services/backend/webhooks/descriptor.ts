@@ -7,8 +7,16 @@ import { WEBHOOK_JOB, DELIVERY_JOB, URL_ENCRYPTION_JOB } from './contract.ts';
 export const WEBHOOKS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
-    'parley_webhooks.webhooks': durable('custom', 'integrations', 'retained'),
-    'parley_webhooks.deliveries': durable('custom', 'integrations', 'retained'),
+    'parley_webhooks.webhooks': durable(
+      async () => (await import('./restore.ts')).WEBHOOKS_RULE,
+      'integrations',
+      'retained',
+    ),
+    'parley_webhooks.deliveries': durable(
+      async () => (await import('./restore.ts')).DELIVERIES_RULE,
+      'integrations',
+      'retained',
+    ),
   },
   jobs: [WEBHOOK_JOB, DELIVERY_JOB, URL_ENCRYPTION_JOB],
   pool: { poolMax: 3 },

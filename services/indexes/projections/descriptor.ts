@@ -13,7 +13,7 @@ export const PROJECTIONS = {
       'noUserIds',
       "complete_at = null, holder = null, held_until = '-infinity'",
     ),
-    'parley_tables.projection_shards': derived('noUserIds'),
+    'parley_tables.projection_shards': { ...derived('noUserIds'), hasShardRows: true },
     'parley_tables.names': derived('retained'),
     'parley_tables.conversations_N': derived('retained'),
     'parley_tables.members_N': derived('retained'),

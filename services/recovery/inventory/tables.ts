@@ -3,16 +3,11 @@ import type { ComponentSchema } from '../../../platform/database/account-tables.
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 import type { StateKind } from '../../../platform/service/tables.ts';
 import { DECLARATIONS, TABLES } from '../../service-list.ts';
+import { UNDONE_ERASURES } from '../../accounts/identity/erasure/undone-erasures.ts';
 
 export const SCHEMAS: readonly ComponentSchema[] = DECLARATIONS.flatMap(
   ({ schema }) => schema ?? [],
 );
-
-/** This table lets a repeated restore report or apply the erasures that the first attempt undid. */
-export const UNDONE_ERASURES = 'parley_undone_erasures';
-/** The columns that describe an erasure request. */
-export const ERASURE = 'user_id, asked_by, asked_at, messages, ends_at';
-export const CREATE_UNDONE_ERASURES: string = `create table if not exists ${UNDONE_ERASURES} as select ${ERASURE} from erasures with no data`;
 
 /** These tables describe the database that holds them, so backups omit them and restores leave them unchanged. */
 const BOOKKEEPING: readonly string[] = [

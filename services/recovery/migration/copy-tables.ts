@@ -8,8 +8,13 @@ import { ParleyError } from '../../../core/errors.ts';
 import { listTables, type ComponentSchema } from '../../../platform/database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../../platform/database/database.ts';
 import { migrate, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
+import {
+  CREATE_UNDONE_ERASURES,
+  UNDONE_ERASURES,
+  ERASURE,
+} from '../../accounts/identity/erasure/undone-erasures.ts';
 import { readAnyRow } from '../inventory/store-contents.ts';
-import { CREATE_UNDONE_ERASURES, ERASURE, SCHEMAS, UNDONE_ERASURES } from '../inventory/tables.ts';
+import { SCHEMAS } from '../inventory/tables.ts';
 import type { StartStage } from './contract.ts';
 
 /** A row can be a few hundred KiB. */

@@ -2,5 +2,9 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const EMOJI_TABLES = {
-  custom_emoji: durable('custom', 'exported', 'cascade'),
+  custom_emoji: durable(
+    async () => (await import('./restore.ts')).CUSTOM_EMOJI_RULE,
+    'exported',
+    'cascade',
+  ),
 };

@@ -2,5 +2,9 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const NOTIFICATION_TABLES = {
-  notification_settings: durable('custom', 'preferences', 'cascade'),
+  notification_settings: durable(
+    async () => (await import('./restore.ts')).NOTIFICATION_SETTINGS_RULE,
+    'preferences',
+    'cascade',
+  ),
 };

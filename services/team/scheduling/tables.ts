@@ -2,5 +2,9 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const SCHEDULE_TABLES = {
-  scheduled_items: durable('custom', 'exported', 'cascade'),
+  scheduled_items: durable(
+    async () => (await import('./restore.ts')).SCHEDULED_ITEMS_RULE,
+    'exported',
+    'cascade',
+  ),
 };

@@ -2,5 +2,9 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const USER_DATA_TABLES = {
-  user_data: durable('custom', 'exported', 'cascade'),
+  user_data: durable(
+    async () => (await import('./restore.ts')).USER_DATA_RULE,
+    'exported',
+    'cascade',
+  ),
 };

@@ -2,6 +2,14 @@
 import { durable } from '../../../platform/service/tables.ts';
 
 export const USER_GROUP_TABLES = {
-  user_groups: durable('custom', 'exported', 'noUserIds'),
-  user_group_members: durable('custom', 'exported', 'cascade'),
+  user_groups: durable(
+    async () => (await import('./restore.ts')).USER_GROUPS_RULE,
+    'exported',
+    'noUserIds',
+  ),
+  user_group_members: durable(
+    async () => (await import('./restore.ts')).USER_GROUP_MEMBERS_RULE,
+    'exported',
+    'cascade',
+  ),
 };

@@ -1,8 +1,8 @@
 /** The links that admit new and imported users. */
 import assert from 'node:assert/strict';
 import { runTransaction } from '../../../platform/database/migrate.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
-import { CREATE_NOTICES } from '../../../services/recovery/backup/restore/restore-report.ts';
+import { CREATE_NOTICES } from '../../../platform/database/restore-notices.ts';
+import { SIGNUP_CODES_RULE } from '../../../services/accounts/identity/invitations/restore.ts';
 import { ZOE, type InvitingServer } from '../inviting-server.ts';
 import type { Effect } from '../table.ts';
 import type { Walker } from '../walker.ts';
@@ -35,7 +35,7 @@ const EVENTS: Readonly<Record<string, (server: InvitingServer) => Promise<unknow
   // system/backup/restore-merge.full.test.ts runs this rule in a whole restore.
   Restore: ({ node }) =>
     runTransaction(node.stores.database, async (session) => {
-      for (const statement of [CREATE_NOTICES, ...MERGE_RULES.signup_codes.build({} as never)])
+      for (const statement of [CREATE_NOTICES, ...SIGNUP_CODES_RULE.build({} as never)])
         await session.run(statement);
     }),
 };

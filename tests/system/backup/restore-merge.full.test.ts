@@ -26,7 +26,7 @@ import {
   restoreAccountsAndFiles,
 } from '../../../services/recovery/backup/restore/restore-database.ts';
 import { resetAfterRecovery } from '../../../services/recovery/backup/restore/restore-database-positions.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
+import { loadMergeRules } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
 import type { RestoreReport } from '../../../services/recovery/backup/restore/restore-report.ts';
 import {
   createDurableTables,
@@ -232,9 +232,9 @@ describe('accounts and files in backups and restores', () => {
     await store.remove(file);
   }
 
-  it('every durable table has a merge rule', () => {
+  it('every durable table has a merge rule', async () => {
     const durable = [...TABLES].flatMap(([name, { kind }]) => (kind === 'durable' ? name : []));
-    assert.deepEqual(Object.keys(MERGE_RULES).sort(), durable.sort());
+    assert.deepEqual([...(await loadMergeRules()).keys()].sort(), durable.sort());
   });
 
   it('credentials that only a much later backup revokes stay revoked, unless it is ignored', async () => {

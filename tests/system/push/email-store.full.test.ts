@@ -6,7 +6,7 @@ import type { UserId } from '../../../core/ids.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { DueEmail } from '../../../services/push/email/contract.ts';
 import { PgEmailStore } from '../../../services/push/email/pg-email-store.ts';
-import { MERGE_RULES } from '../../../services/recovery/backup/restore/restore-database-rules.ts';
+import { NOTIFICATION_SETTINGS_RULE } from '../../../services/team/notifications/restore.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
 
 describe('missed messages in PostgreSQL', () => {
@@ -99,7 +99,7 @@ describe('missed messages in PostgreSQL', () => {
 
   it('keeps an unsubscribe when a restore rewinds the other settings', async () => {
     await fixture.stores.signIn.unsubscribeEmail(userId);
-    const statements = MERGE_RULES.notification_settings.build({
+    const statements = NOTIFICATION_SETTINGS_RULE.build({
       ...{ table: 'notification_settings', base: 'earlier', next: 'later' },
       ...{ at: 'now()', wantedAt: 'now()', baseAt: 'now()', startAt: 'now()', endAt: 'now()' },
       ...{ baseEpoch: 1, undoesEdits: true, eraseAgain: false },

@@ -2,8 +2,16 @@
 import { durable } from '../../../../platform/service/tables.ts';
 
 export const ERASURE_TABLES = {
-  erasures: durable('custom', 'administration', 'retained'),
-  holds: durable('custom', 'administration', 'retained'),
+  erasures: durable(
+    async () => (await import('./restore.ts')).ERASURES_RULE,
+    'administration',
+    'retained',
+  ),
+  holds: durable(
+    async () => (await import('./restore.ts')).HOLDS_RULE,
+    'administration',
+    'retained',
+  ),
   // Without these rows, a shard would never learn that its last hold was released. After a restore, each row names an
   // earlier epoch, so the server sends the holds to its shard again.
   hold_shards: durable('keepNewest', 'administration', 'noUserIds'),

@@ -12,8 +12,12 @@ import {
 } from '../../../accounts/identity/users/accounts-dump.ts';
 import { readDatabaseOwner, writeDatabaseOwner } from '../../inventory/ownership.ts';
 import { readAnyRow } from '../../inventory/store-contents.ts';
-import { CREATE_UNDONE_ERASURES, DURABLE_TABLES, UNDONE_ERASURES } from '../../inventory/tables.ts';
+import { DURABLE_TABLES } from '../../inventory/tables.ts';
 import type { FileStore } from '../../../media/ports.ts';
+import {
+  CREATE_UNDONE_ERASURES,
+  UNDONE_ERASURES,
+} from '../../../accounts/identity/erasure/undone-erasures.ts';
 import { HashIndex } from '../store/hash-index.ts';
 import { createDurableTables } from '../create/stored-accounts.ts';
 

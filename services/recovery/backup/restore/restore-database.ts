@@ -5,19 +5,25 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import type { Logger } from '../../../../core/monitoring/observe.ts';
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
-import { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import {
   MIGRATION_LOCK,
   NO_TIMEOUT,
   runTransaction,
 } from '../../../../platform/database/migrate.ts';
-import { readBytes, readText } from '../../../../platform/database/rows.ts';
+import { readText } from '../../../../platform/database/rows.ts';
+import { CREATE_NOTICES } from '../../../../platform/database/restore-notices.ts';
+import type {
+  MergeRule,
+  PrepareOptions,
+  RestorePoint,
+} from '../../../../platform/database/restore-rules.ts';
 import {
   type DumpBatch,
   hasAccounts,
   loadRows,
   replaceTables,
 } from '../../../accounts/identity/users/accounts-dump.ts';
+import { openRestoredCipher } from '../../../accounts/identity/users/restore.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../../inventory/ownership.ts';
 import { DURABLE_TABLES, resetRebuiltTables } from '../../inventory/tables.ts';
 import type { BackupNode } from '../backup-node.ts';
@@ -25,14 +31,12 @@ import { toBackupNumber } from '../store/backup-order.ts';
 import type { BackupStore } from '../store/backup-store.ts';
 import type { Backup } from '../contract.ts';
 import { checkRestoreTargets, classifyDatabase } from './restore-database-checks.ts';
-import { fitConsumerGroups, resetAfterRecovery } from './restore-database-positions.ts';
-import { MERGE_RULES, type RestorePoint } from './restore-database-rules.ts';
-import { mergeUsers } from './restore-database-users.ts';
+import { resetAfterRecovery } from './restore-database-positions.ts';
+import { loadMergeRules } from './restore-database-rules.ts';
 import { noIntactBackupError } from './restore-fallback.ts';
 import { restoreFiles, throwStoreError } from './restore-files.ts';
 import {
   addDamagedBackups,
-  CREATE_NOTICES,
   EMPTY_REPORT,
   readNotices,
   type RestoreReport,
@@ -67,6 +71,13 @@ export interface RestoreAccountsOptions {
 interface MergeOptions extends RestoreAccountsOptions {
   /** Differs from `plan.base` if an older backup replaces its damaged accounts. */
   readonly wantedBase: Backup;
+}
+
+interface MergeInput {
+  readonly rules: ReadonlyMap<string, MergeRule>;
+  readonly laterRows: readonly DumpBatch[];
+  /** If false, the tables already equal the base backup, so `base_NAME` and `next_NAME` stay empty. */
+  readonly isNewer: boolean;
 }
 
 /** `accountsTimeMs` is the time of the backup that supplied the accounts, or 0 if only the database has them. */
@@ -114,7 +125,8 @@ async function restoreFromIntact(
   const owner = { clusterId: begun.clusterId };
   await checkRestoreTargets({ node, ...owner });
   const files = await node.openFiles();
-  const erasures = await readLaterErasures(backups, later);
+  const rules = await loadMergeRules();
+  const laterRows = await readLaterRows(backups, later, rules);
   return withDatabase(node, async (database) => {
     const state = await classifyDatabase(database, backups, newest);
     if (state === 'current' && options.ignoreLater)
@@ -130,14 +142,9 @@ async function restoreFromIntact(
       if (state !== 'current')
         await replaceTables(session, DURABLE_TABLES, readAccounts(backups, newest));
       const isFromBackup = state !== 'current' || (await hasRestoredSessions(session, newest));
-      await session.run('create temp table later_erasures (like erasures) on commit drop');
-      await loadRows(session, erasures, () => 'later_erasures');
-      await mergeTables(
-        session,
-        options,
-        own.length > 0 && (state === 'current' || newest !== plan.base),
-      );
-      await fitConsumerGroups(session, begun);
+      const isNewer = own.length > 0 && (state === 'current' || newest !== plan.base);
+      await mergeTables(session, options, { rules, laterRows, isNewer });
+      for (const { fitPositions } of rules.values()) await fitPositions?.(session, begun);
       await resetRebuiltTables(session);
       const cipher = node.openFileNameCipher();
       const written = await restoreFiles(session, {
@@ -164,22 +171,22 @@ async function restoreFromIntact(
   });
 }
 
-async function readLaterErasures(
+async function readLaterRows(
   backups: BackupStore,
   later: readonly Backup[],
+  rules: MergeInput['rules'],
 ): Promise<readonly DumpBatch[]> {
   const found: DumpBatch[] = [];
   for (const backup of later)
     for await (const batch of readAccounts(backups, backup))
-      if (batch.table === 'erasures') found.push(batch);
+      if (rules.get(batch.table)?.readsLaterBackups) found.push(batch);
   return found;
 }
 
-/** If `isNewer` is false, the tables already equal the base backup, so the temporary tables stay empty. */
 async function mergeTables(
   session: DatabaseSession,
   options: MergeOptions,
-  isNewer: boolean,
+  { rules, laterRows, isNewer }: MergeInput,
 ): Promise<void> {
   const { node, backups, plan, eraseAgain, oldestShardMs = plan.untilMs } = options;
   const point: RestorePoint = {
@@ -194,8 +201,14 @@ async function mergeTables(
     keepSessions: options.keepSessions,
   };
   const keys = new Map<string, readonly string[]>();
-  for (const [table, { readsBackups }] of Object.entries(MERGE_RULES))
+  for (const [table, { readsBackups, readsLaterBackups }] of rules) {
     if (readsBackups) keys.set(table, await readPrimaryKey(session, table));
+    if (readsLaterBackups)
+      await session.run(
+        `create temp table ${toTempName('later', table)} (like ${table}) on commit drop`,
+      );
+  }
+  await loadRows(session, laterRows, (table) => toTempName('later', table));
   for (const side of ['base', 'next'] as const) {
     for (const [table, key] of keys)
       await session.run(
@@ -207,21 +220,17 @@ async function mergeTables(
         keys.has(table) ? toTempName(side, table) : undefined,
       );
   }
-  // The restore that began the logs' epoch may have undone the erasures of an earlier epoch.
-  const isEarlierEpoch = plan.base.epoch !== options.wantedBase.epoch;
-  if (isEarlierEpoch) await session.run('delete from base_erasures');
-  await loadSentItems(session, options, point);
   await session.run(CREATE_NOTICES);
-  const cipher = new FieldCipher();
-  const [key] = await session.run('select wrapped from sealing_keys');
-  if (key !== undefined) cipher.setSecret(node.openKeyWrap().unwrap(readBytes(key, 'wrapped')));
-  await mergeUsers(session, {
+  const isEarlierEpoch = plan.base.epoch !== options.wantedBase.epoch;
+  const preparation: PrepareOptions = {
     ...point,
-    cipher,
-    undoneAfter: isEarlierEpoch ? toSqlTime(options.wantedBase.timeMs) : point.baseAt,
     nextAt: toSqlTime((plan.next ?? plan.base).timeMs),
-  });
-  for (const [table, { build }] of Object.entries(MERGE_RULES)) {
+    skippedBaseAt: isEarlierEpoch ? toSqlTime(options.wantedBase.timeMs) : undefined,
+    cipher: await openRestoredCipher(session, () => node.openKeyWrap()),
+    loadPrevious: (table, target) => loadPreviousRows(session, options, table, target),
+  };
+  for (const { prepare } of rules.values()) await prepare?.(session, preparation);
+  for (const [table, { build }] of rules) {
     const same = (one: string, other: string): string =>
       (keys.get(table) ?? [])
         .map((column) => `${one}.${column} = ${other}.${column}`)
@@ -232,34 +241,21 @@ async function mergeTables(
   }
 }
 
-/** A scheduled message that was sent while the base backup ran has its text only in the backup before it. */
-async function loadSentItems(
+async function loadPreviousRows(
   session: DatabaseSession,
   { backups, plan: { base } }: RestoreAccountsOptions,
-  { startAt }: RestorePoint,
+  table: string,
+  target: string,
 ): Promise<void> {
-  const sent = `select user_id, item_id, version from scheduled_items t where state = 'sent' and kind = 'message'
-    and to_timestamp(client_seq / 1e6) > ${startAt} - interval '1 minute' and not exists (select from base_scheduled_items b
-      where (b.user_id, b.item_id) = (t.user_id, t.item_id) and b.encrypted is not null)`;
-  if ((await session.run(`${sent} limit 1`)).length === 0) return;
   const previous = (await backups.list()).backups.findLast(
     ({ number, accounts }) => number < base.number && accounts.length > 0,
   );
   if (previous === undefined) return;
-  await session.run(
-    'create temp table previous_items (like scheduled_items including defaults) on commit drop',
-  );
-  await loadRows(session, readAccounts(backups, previous), (table) =>
-    table === 'scheduled_items' ? 'previous_items' : undefined,
+  await loadRows(session, readAccounts(backups, previous), (name) =>
+    name === table ? target : undefined,
   ).catch((error: unknown) => {
-    // The report then lists these messages as lost.
     if (!(error instanceof ParleyError && error.reason === 'CORRUPT_ENTRY')) throw error;
   });
-  await session.run(
-    `insert into base_scheduled_items select p.* from previous_items p join (${sent}) s using (user_id, item_id, version)
-     where p.encrypted is not null on conflict (user_id, item_id) do update
-     set (state, encrypted, media_ids, session_id) = (excluded.state, excluded.encrypted, excluded.media_ids, excluded.session_id)`,
-  );
 }
 
 async function readPrimaryKey(session: DatabaseSession, table: string): Promise<readonly string[]> {

@@ -3,6 +3,7 @@ import { ParleyError, toErrorMessage, wrapError } from '../../../../core/errors.
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import { toUuid } from '../../../../platform/database/rows.ts';
+import { buildNotice } from '../../../../platform/database/restore-notices.ts';
 import { listRecordedFiles, type RecordedFile } from '../../inventory/recorded-files.ts';
 import { decodePart } from '../../../media/adapters/part-file.ts';
 import { toStorageKey } from '../../../media/file-names.ts';
@@ -12,7 +13,7 @@ import type { OpenedFiles } from '../backup-node.ts';
 import { type BackupStore, ignoreDamage } from '../store/backup-store.ts';
 import type { Backup, BackupFile } from '../contract.ts';
 import { FileIndex } from '../store/file-index.ts';
-import { buildNotice, IDS_MAX, type RestoreReport } from './restore-report.ts';
+import { IDS_MAX, type RestoreReport } from './restore-report.ts';
 import { findStoredFile, mapFiles, toDeletedPath } from '../create/stored-files.ts';
 
 interface RestoreFilesOptions {

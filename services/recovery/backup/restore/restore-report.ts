@@ -2,32 +2,8 @@
 import type { IdPrefix } from '../../../../core/ids.ts';
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
 import { readId, readNumber, readText } from '../../../../platform/database/rows.ts';
+import type { NoticeKind } from '../../../../platform/database/restore-notices.ts';
 import type { BackupStore } from '../store/backup-store.ts';
-
-export type NoticeKind =
-  | 'returnedAccounts'
-  | 'returnedApplications'
-  | 'erasedAgain'
-  | 'damagedBackups'
-  | 'renamedAccounts'
-  | 'lockedAccounts'
-  | 'detachedAccounts'
-  | 'disabledAccounts'
-  | 'laterAccounts'
-  | 'laterAdmins'
-  | 'laterTokens'
-  | 'laterWebhooks'
-  | 'revokedTokens'
-  | 'pausedWebhooks'
-  | 'returnedUserHolds'
-  | 'returnedConversationHolds'
-  | 'rewoundSettings'
-  | 'unsentScheduled'
-  | 'unsentInvites'
-  | 'unsentClaims'
-  | 'lostAccounts'
-  | 'lostFiles'
-  | 'lostScheduled';
 
 interface Notice {
   readonly count: number;
@@ -75,14 +51,6 @@ export const EMPTY_REPORT: RestoreReport = {
   lostFileNames: [],
   notices: {},
 };
-
-export const CREATE_NOTICES =
-  'create temp table notices (kind text, prefix text, id text) on commit drop';
-
-/** Returns a statement that adds the result of `query` to the report. With a prefix, its column is a UUID. */
-export function buildNotice(kind: NoticeKind, prefix: IdPrefix | '', query: string): string {
-  return `with found (id) as (${query}) insert into notices select '${kind}', '${prefix}', id::text from found`;
-}
 
 /** The notice names each backup by the path of its manifest. */
 export async function addDamagedBackups(

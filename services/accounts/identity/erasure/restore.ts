@@ -1,28 +1,22 @@
 /**
- * Merges accounts and erasures in a restore. Rows are matched only by user ID, so a reused username or external ID never
- * gives access to the previous owner's data. restore-database-rules.ts describes the temporary tables.
+ * Restores erasures and legal holds, and brings back the accounts that were erased after the restore point. Rows are
+ * matched only by user ID, so a reused username or external ID never gives access to the previous owner's data.
  */
-import type { DatabaseSession, Row } from '../../../../platform/database/database.ts';
-import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import { readText, readUserId } from '../../../../platform/database/rows.ts';
 import {
-  hashUsername,
-  NAME_COLUMNS,
-  readNames,
-  toEncryptedColumns,
-} from '../../../accounts/identity/users/name-columns.ts';
-import { CREATE_UNDONE_ERASURES, ERASURE } from '../../inventory/tables.ts';
-import { buildReplays } from './restore-database-replays.ts';
-import type { RestorePoint } from './restore-database-rules.ts';
-import { buildNotice, type NoticeKind } from './restore-report.ts';
-
-interface MergeUsersOptions extends RestorePoint {
-  readonly cipher: FieldCipher;
-  /** The time of the next backup, as an SQL expression. */
-  readonly nextAt: string;
-  /** Undone erasures apply again only if they were requested after this time, which is an SQL expression. */
-  readonly undoneAfter: string;
-}
+  type MergeRule,
+  type PrepareOptions,
+  merge,
+  combine,
+  insertMissing,
+} from '../../../../platform/database/restore-rules.ts';
+import { type NoticeKind, buildNotice } from '../../../../platform/database/restore-notices.ts';
+import type { DatabaseSession, Row } from '../../../../platform/database/database.ts';
+import { readText, readUserId } from '../../../../platform/database/rows.ts';
+import { buildEntryCheck } from '../../audit/restore.ts';
+import { hashUsername, readNames, toEncryptedColumns } from '../users/name-columns.ts';
+import { PROFILE, TOUCH, writeNames, forEachRow } from '../users/restore.ts';
+import { CREATE_UNDONE_ERASURES, ERASURE } from './undone-erasures.ts';
+import { PROFILE_PART } from './erasure-store.ts';
 
 /** These audit log actions make the credentials in an earlier backup untrustworthy. */
 const CREDENTIAL_ACTIONS = [
@@ -36,66 +30,54 @@ const CREDENTIAL_ACTIONS = [
   'admin.set-claim-email',
   'admin.disable-user',
 ];
-const PROFILE = ['picture_media_id', 'status', 'quiet_hours', 'commands', 'details_sealed'];
-const TOUCH = 'version = t.version + 1, updated_at = now()';
-const ROWS_AT_ONCE = 500;
 
-/** The temporary table `later_erasures` must hold the erasures that later backups record. */
-export async function mergeUsers(
-  session: DatabaseSession,
-  options: MergeUsersOptions,
-): Promise<void> {
-  const { at, startAt, undoesEdits } = options;
+export const ERASURES_RULE: MergeRule = {
+  ...merge(() => []),
+  readsLaterBackups: true,
+  prepare: mergeErasures,
+  buildReplay: buildErasureReplay,
+};
+
+export const HOLDS_RULE: MergeRule = merge((merged) => [
+  ...combine(merged, 'true'),
+  ...(['usr', 'cnv'] as const).map((kind) =>
+    buildNotice(
+      kind === 'usr' ? 'returnedUserHolds' : 'returnedConversationHolds',
+      kind,
+      `${insertMissing(merged, `(kind = 'usr') = ${kind === 'usr'} and added_at <= ${merged.endAt}`)} returning held_id`,
+    ),
+  ),
+]);
+
+/** Also fills `returned` and `erased_accounts`, which the rules of other features read. */
+async function mergeErasures(session: DatabaseSession, options: PrepareOptions): Promise<void> {
   for (const statement of buildErasureMerge(options)) await session.run(statement);
   await forEachRow(session, 'select * from returned order by user_id', (row) =>
     returnAccount(session, options, row),
   );
-  for (const statement of [
-    buildNotice(
-      'laterAccounts',
-      'usr',
-      `select user_id from users where created_at > ${at} and kind <> 'deleted'`,
-    ),
-    buildNotice(
-      'laterAdmins',
-      'usr',
-      `select user_id from users t where role = 'admin' and updated_at > ${at}
-        and not exists (select from base_users b where b.user_id = t.user_id and b.role = 'admin' and b.updated_at <= ${at})`,
-    ),
-    buildNotice(
-      'disabledAccounts',
-      'usr',
-      `select user_id from users where suspended_at > ${at} and kind <> 'deleted' except select user_id from returned`,
-    ),
-    `update users set awaits_channels = true where created_at > ${startAt}`,
-    `delete from next_users where kind = 'deleted'`,
-    `delete from base_users b using next_users n where n.user_id = b.user_id and n.updated_at <= ${at}`,
-    'insert into base_users select * from next_users on conflict do nothing',
-  ])
-    await session.run(statement);
-  if (!undoesEdits) return;
-  await forEachRow(
-    session,
-    `select b.* from base_users b join users t using (user_id)
-      where t.updated_at <> b.updated_at and 'deleted' not in (t.kind, b.kind)`,
-    (row) => rewindProfile(session, options.cipher, row),
+  await session.run(
+    'create temp table erased_accounts on commit drop as select user_id from erasures',
   );
+  await session.run('alter table erased_accounts add primary key (user_id)');
 }
 
 /** Decides which erased accounts return, and queues every other erasure whose effects the restored logs may lack. */
 function buildErasureMerge({
   at,
   wantedAt,
-  undoneAfter,
+  baseAt,
+  skippedBaseAt,
   startAt,
   eraseAgain,
-}: MergeUsersOptions): string[] {
+}: PrepareOptions): string[] {
   const sources = ['erasures', 'base_erasures', 'next_erasures', 'later_erasures'];
   return [
+    // The restore that began the logs' epoch may have undone the erasures of an earlier epoch.
+    ...(skippedBaseAt === undefined ? [] : ['delete from base_erasures']),
     CREATE_UNDONE_ERASURES,
     `create temp table erased on commit drop as select distinct on (user_id) * from (
         ${sources.map((table) => `select ${ERASURE} from ${table}`).join(' union all ')}
-        union all select * from parley_undone_erasures where asked_at > ${undoneAfter}) e
+        union all select * from parley_undone_erasures where asked_at > ${skippedBaseAt ?? baseAt}) e
       order by user_id, asked_at, messages desc`,
     'analyze erased',
     // An account can be absent altogether if an earlier restore ignored the later backups.
@@ -147,27 +129,39 @@ function buildErasureMerge({
       ) => `update erasures set is_spammer = true, messages = true where is_spammer is not true
         and (user_id, asked_at) in (select user_id, asked_at from ${table} where is_spammer)`,
     ),
-    buildReplays(startAt).erasures,
+    buildErasureReplay(startAt),
   ];
+}
+
+/**
+ * Both stages remove the user from every conversation. `rest` also frees the username, so it must not run early.
+ * The eraser skips the account's data if the record lists the profile.
+ */
+function buildErasureReplay(startAt: string): string {
+  return `update erasures set stage = case when stage in ('traces', 'done') then 'rest' else 'chats' end, walked = null, due_at = now(),
+      parts = (select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(parts) p
+        where stage <> 'rest' or p ->> 'what' <> '${PROFILE_PART}')
+    where (stage <> 'rest' or exists (select from users u where u.user_id = erasures.user_id and username_key is not null))
+      and (asked_at > ${startAt} or stage in ('chats', 'account') or exists (
+        select from jsonb_array_elements(parts) p where to_timestamp((p ->> 'timeMs')::bigint / 1e3) > ${startAt}))`;
 }
 
 /** The account returns without its sessions, devices, one-time codes and admin role. */
 async function returnAccount(
   session: DatabaseSession,
-  { cipher, baseAt, nextAt }: MergeUsersOptions,
+  { cipher, baseAt, nextAt }: PrepareOptions,
   row: Row,
 ): Promise<void> {
   const [id, userId] = [readText(row, 'user_id'), readUserId(row)];
   const names = readNames(cipher, row);
+  const backupAt = `case when r.is_from_next then ${nextAt} else ${baseAt} end`;
   const [found = {}] = await session.run(
     `select exists (select from users where user_id <> $1 and (username = $2 or username_key = $3)) as is_renamed,
        exists (select from users t where t.external_key = r.external_key) or exists (
          select from app_revocations v join erasures e on e.asked_at = v.revoked_at
          where v.external_key = r.external_key and v.revoked_at > r.asked_at) as is_detached,
-       exists (select from audit_log where about_key = $4 and act = any($5)
-         and acted_at > case when r.is_from_next then ${nextAt} else ${baseAt} end) as is_locked,
-       exists (select from audit_log where about_key = $4 and act = 'admin.revoke-claim'
-         and acted_at > case when r.is_from_next then ${nextAt} else ${baseAt} end) as is_invitation_revoked
+       ${buildEntryCheck('$4', 'any($5)', backupAt)} as is_locked,
+       ${buildEntryCheck('$4', "'admin.revoke-claim'", backupAt)} as is_invitation_revoked
      from returned r where user_id = $1`,
     [
       id,
@@ -207,53 +201,4 @@ async function returnAccount(
   if (isRenamed) await report('renamedAccounts');
   if (isDetached) await report('detachedAccounts');
   if (isLocked) await report('lockedAccounts');
-}
-
-/** The username and the privacy settings control access, so they keep their newest values. */
-async function rewindProfile(
-  session: DatabaseSession,
-  cipher: FieldCipher,
-  row: Row,
-): Promise<void> {
-  const id = readText(row, 'user_id');
-  const [current = {}] = await session.run(
-    `update users t set ${PROFILE.map((name) => `${name} = b.${name}`).join(', ')}, ${TOUCH},
-       external_sealed = case when t.external_key = b.external_key then b.external_sealed else t.external_sealed end
-     from base_users b where t.user_id = $1 and b.user_id = $1 returning t.*`,
-    [id],
-  );
-  const { username } = readNames(cipher, current);
-  await writeNames(
-    session,
-    id,
-    toEncryptedColumns(cipher, id, { ...readNames(cipher, row), username }),
-  );
-}
-
-/** User search omits application users, so their names are not indexed. */
-async function writeNames(
-  session: DatabaseSession,
-  id: string,
-  columns: ReturnType<typeof toEncryptedColumns>,
-): Promise<void> {
-  await session.run(
-    `with words as (delete from user_words where user_id = $1)
-     update users set (${NAME_COLUMNS}) = ($2, $3, $4, $5, $6, $7, $8, case when external_key is null then $9::bigint[] end)
-     where user_id = $1`,
-    [id, ...columns],
-  );
-}
-
-async function forEachRow(
-  session: DatabaseSession,
-  query: string,
-  work: (row: Row) => Promise<void>,
-): Promise<void> {
-  await session.run(`declare merged cursor for ${query}`);
-  for (;;) {
-    const rows = await session.run(`fetch ${ROWS_AT_ONCE} from merged`);
-    if (rows.length === 0) break;
-    for (const row of rows) await work(row);
-  }
-  await session.run('close merged');
 }
