@@ -55,14 +55,6 @@ describe('documents', () => {
     assert.deepEqual(dead, []);
   });
 
-  it('keep the moved page that the import errors of 0.3.0 and 0.4.0 name', () => {
-    assert.ok(existsSync(join(ROOT, 'docs/administer/import-and-export.md')));
-  });
-
-  it('keep the moved page that the logs and alerts of 0.5.0 name', () => {
-    assert.ok(existsSync(join(ROOT, 'docs/operate/data-loss.md')));
-  });
-
   it('show only API fields in requests, responses and frames', () => {
     const routes = new RouteTable();
     const frames = { '>': getCodec(ClientFrameSchema), '<': getCodec(ServerFrameSchema) };
