@@ -3,7 +3,7 @@
 // @covers clients/web/src/styles clients/react/src/styles clients/web/src/keys
 /** Cases 52 and 53: checks every screen in both themes, and completes the whole user journey using only the keyboard. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { BrowserFixture } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
@@ -35,6 +35,8 @@ describe('accessibility in a browser', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('has no axe violations on any screen, light or dark (case 52)', async () => {
     const ana = await fixture.newDevice();
@@ -245,10 +247,6 @@ describe('accessibility in a browser', () => {
       return document.activeElement?.getAttribute('type');
     });
     assert.equal(focused, 'search');
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });
 

@@ -7,7 +7,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import { call, logIn } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
@@ -63,6 +63,8 @@ describe('bots in a browser', () => {
       return message;
     }
   }
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('offer their commands, and do not post commands meant only for the bot as messages', async () => {
     const { page } = ana;
@@ -155,9 +157,5 @@ describe('bots in a browser', () => {
     await open.click();
     await hook.getByText('This webhook was removed from the group.').waitFor();
     await checkAccessibility(page, 'a stopped webhook');
-  });
-
-  it('cause no third-party requests from any page', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });

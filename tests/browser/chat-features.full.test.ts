@@ -3,7 +3,7 @@
 // @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/web/src/list clients/react/src/list
 /** Tests message and conversation features beyond basic sending: replies, formatting, mentions, menus and settings. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -39,6 +39,8 @@ describe('the web client UI', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('suggests next steps on an empty server, and starts a chat when a name is clicked', async () => {
     const cy = await fixture.createUser('cy', 'Cy Marsh');
@@ -299,10 +301,6 @@ describe('the web client UI', () => {
     await page.getByLabel('Sprache').selectOption('English');
     await waitForReady(page);
     assert.equal(await page.locator('html').getAttribute('lang'), 'en');
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });
 

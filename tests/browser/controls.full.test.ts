@@ -3,7 +3,7 @@
 // @covers clients/react/src/ui clients/web/src/info clients/web/src/settings clients/react/src/styles/forced-colors gateways/live/profile-readers
 /** The shared controls: double-clicks on a slow link, forced colors, names and announcements. */
 import assert from 'node:assert/strict';
-import { after, before, beforeEach, describe, it } from 'mocha';
+import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Locator, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { logIn, type SignedUpClient, signUpClient } from './api.ts';
@@ -80,6 +80,8 @@ describe('the controls of the web client', () => {
     await button('Settings').click();
     await page.getByRole('dialog').getByRole('button', { name }).click();
   }
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('create and revoke one invitation link for a double-click', async () => {
     await button('Invite by link').click();
@@ -230,6 +232,4 @@ describe('the controls of the web client', () => {
       await read('dialog', 'background-color'),
     );
   });
-
-  it('cause no page errors', () => assert.deepEqual(pageErrors, []));
 });

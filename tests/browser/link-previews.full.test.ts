@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
@@ -59,6 +59,8 @@ describe('link previews and images (R060, R122)', () => {
 
   const staged = (page: Page): ReturnType<Page['locator']> => page.locator('.staged-card');
   const card = (page: Page): ReturnType<Page['locator']> => page.locator('.row .card-of-link');
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('shows a link preview before sending, and recipients make no requests to the site', async () => {
     await getComposer(ana.page).fill(`${home}/today`);
@@ -140,9 +142,5 @@ describe('link previews and images (R060, R122)', () => {
       () =>
         (document.querySelector<HTMLImageElement>('.list-row .flag > img')?.naturalWidth ?? 0) > 0,
     );
-  });
-
-  it('makes no third-party requests and violates no page policy', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });

@@ -4,7 +4,7 @@
 /** Users send each other photos, a video, a voice message and a document from a desktop and a phone. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import {
@@ -62,6 +62,8 @@ describe('files in a browser (R060, R061)', () => {
     await openFromList(bo.page, 'Ana Ruiz');
   });
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('photos arrive downscaled, without camera metadata, and cause no layout shift (web case 37)', async () => {
     const [one, two] = [
@@ -428,9 +430,5 @@ describe('files in a browser (R060, R061)', () => {
       return [notes.heights.size, notes.changed] as const;
     });
     assert.deepEqual([seen, changed], [250, []]);
-  });
-
-  it('the page makes no third-party requests and violates no policy', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });

@@ -4,7 +4,7 @@
 // @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/web/src/list clients/react/src/list clients/web/src/navigation clients/web/src/session clients/web/src/layout clients/react/src/names clients/react/src/markup
 /** Tests unread counts, edits, deletions, drafts, groups and the status tab with real user accounts. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -43,6 +43,8 @@ describe('chatting in a browser', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('shows the unread count in the list and the title, and clears it once read', async () => {
     await openDirect(ana.page, bo.username);
@@ -343,10 +345,6 @@ describe('chatting in a browser', () => {
     await ana.page.getByRole('button', { name: 'Sign out', exact: true }).last().click();
     await ana.page.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
     assert.equal(await ana.page.evaluate(() => localStorage.getItem('parley.session')), null);
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 
   it('finds an old message by one of its words and jumps to it on a click', async () => {

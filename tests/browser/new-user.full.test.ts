@@ -3,7 +3,7 @@
 // @covers clients/web/src/account clients/web/src/i18n clients/react/src/i18n
 /** Regression tests for problems that new users ran into on their first day. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import {
   getComposer,
@@ -30,6 +30,8 @@ describe('a new user’s first day in a browser', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('shows new users to a user who is waiting alone', async () => {
     const early = await fixture.createUser('early', 'Eve Early');
@@ -114,9 +116,5 @@ describe('a new user’s first day in a browser', () => {
     await page.locator('[data-status="blocked"]').waitFor({ state: 'detached' });
     await openDirect(page, bo.username);
     await getComposer(page).waitFor();
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });

@@ -48,6 +48,8 @@ describe('outages in a browser', () => {
     await impatient.stop();
   });
 
+  afterEach(() => assert.deepEqual(pageErrors, []));
+
   it('all 50 sends arrive once, in order and without failures when the server is killed midway (case 5)', async () => {
     const [ana, bo] = [await fixture.newDevice(), await fixture.newDevice()];
     const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
@@ -274,10 +276,6 @@ describe('outages in a browser', () => {
       await next.close();
     }
     assert.equal(found.length, 4);
-  });
-
-  it('the page makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });
 

@@ -3,7 +3,7 @@
 // @covers clients/react/src/timeline clients/web/src/list clients/react/src/list clients/sdk/src/views
 /** Cases 33, 35, 36, 42–44, plus a second tab: tests that the displayed content stays readable and accurate. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { logIn, sendMessage, sendTexts } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
@@ -40,6 +40,8 @@ describe('reading in a browser', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('does not scroll horizontally for a 300-letter word at 320 px (case 33)', async () => {
     await bo.page.setViewportSize({ width: 320, height: 640 });
@@ -194,10 +196,6 @@ describe('reading in a browser', () => {
     await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'from the first again');
     assert.equal(ana.device.proxy.liveConnections, 1);
     await second.close();
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });
 

@@ -4,7 +4,7 @@
 // @gate
 /** Cases 1–4, 6: a sent message appears immediately, exactly once and in order, and is persisted. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { measureEcho } from './echo.ts';
@@ -43,6 +43,8 @@ describe('sending in a browser', () => {
   });
 
   after(() => fixture.stop());
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('shows the sender’s row, and updates its tick in the same DOM node on commit (case 1)', async () => {
     for (let i = 0; i < 5; i++) await measureEcho(ana.page, `fast ${i}`);
@@ -146,9 +148,5 @@ describe('sending in a browser', () => {
     await ana.page.locator('[data-unsent]').waitFor({ state: 'detached' });
     await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'off 3');
     assert.deepEqual((await readTexts(bo.page)).slice(-3), ['off 1', 'off 2', 'off 3']);
-  });
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });

@@ -7,7 +7,7 @@
  * reconnect, first using only long polling and then using only Connect (S15).
  */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import { runTransportWalkthrough } from './transport-walkthrough.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { pageErrors } from './user-actions.ts';
@@ -17,11 +17,9 @@ describe('the walkthrough without WebSockets', () => {
   before(() => fixture.start());
   after(() => fixture.stop());
 
+  afterEach(() => assert.deepEqual(pageErrors, []));
+
   for (const transport of ['long-poll', 'connect'] as const)
     it(`delivers, reads and reconnects over ${transport} only, with each message once and in one order`, () =>
       runTransportWalkthrough({ transport, newDevice: () => fixture.newDevice() }));
-
-  it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageErrors, []);
-  });
 });

@@ -9,7 +9,7 @@
  * exactly once, in the same order for everyone.
  */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { after, afterEach, before, describe, it } from 'mocha';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import {
   closeDevice,
@@ -52,6 +52,8 @@ describe('the walkthrough in browsers', () => {
     await send(user.page, text);
     sent[where].push(text);
   }
+
+  afterEach(() => assert.deepEqual(pageErrors, []));
 
   it('finds a user by name, and shows a message as sent, then delivered, then read (R020, R021)', async () => {
     await bo.page.close();
@@ -130,9 +132,5 @@ describe('the walkthrough in browsers', () => {
     const rows = await waitForRows(page, (now) => now.length === order.length);
     assert.deepEqual(rows.map(formatRow), order);
     await closeDevice(fresh);
-  });
-
-  it('makes no third-party requests and violates no policy (case 48, R135)', () => {
-    assert.deepEqual(pageErrors, []);
   });
 });
