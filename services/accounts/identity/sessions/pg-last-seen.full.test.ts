@@ -1,12 +1,11 @@
-// @covers services/accounts/identity/sessions/pg-last-seen
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { MINUTE } from '../../../core/units.ts';
-import type { Database } from '../../../platform/database/database.ts';
-import { mergeReads, type Read } from '../../../platform/database/merged-reads.ts';
-import { PgAccounts } from '../../../services/accounts/identity/users/pg-accounts.ts';
-import { NameEncryption } from '../../../services/accounts/identity/users/name-encryption.ts';
-import { useFreshIdentity } from './identity-setup.ts';
+import { MINUTE } from '../../../../core/units.ts';
+import type { Database } from '../../../../platform/database/database.ts';
+import { mergeReads, type Read } from '../../../../platform/database/merged-reads.ts';
+import { PgAccounts } from '../users/pg-accounts.ts';
+import { NameEncryption } from '../users/name-encryption.ts';
+import { useFreshIdentity } from '../../../../tests/system/accounts/identity-setup.ts';
 
 const HOUR = 60 * MINUTE;
 
