@@ -55,6 +55,19 @@ describe('documents', () => {
     assert.deepEqual(dead, []);
   });
 
+  it('give each requirement a unique ID, a status and a test', () => {
+    const rows = globSync('docs/contribute/*requirements.md', { cwd: ROOT }).flatMap(
+      (page) => readFileSync(join(ROOT, page), 'utf8').match(/^\| R\d{3} .*/gm) ?? [],
+    );
+    assert.ok(rows.length > 150, `found only ${rows.length} requirements`);
+    assert.equal(new Set(rows.map((row) => row.slice(2, 6))).size, rows.length);
+    const complete = /\| \**(Unmet\b|(Met|Measured|Modeled)\b.* \| .*\]\()/;
+    assert.deepEqual(
+      rows.filter((row) => !complete.test(row)),
+      [],
+    );
+  });
+
   it('show only API fields in requests, responses and frames', () => {
     const routes = new RouteTable();
     const frames = { '>': getCodec(ClientFrameSchema), '<': getCodec(ServerFrameSchema) };
