@@ -28,6 +28,21 @@ import {
   type RowLease,
 } from '../../../platform/jobs/table-queue.ts';
 import { buildAccountState } from '../../accounts/identity/users/account-state.ts';
+import {
+  buildIsUnfinished,
+  IS_SENDING,
+  IS_NO_REPEAT,
+  IS_WAITING,
+  IS_UNSENT,
+  IS_KEPT,
+  CLEAR,
+  SET_CLAIMED,
+  SET_SENT,
+  SET_KEPT,
+  SET_CANCELED,
+  SET_PENDING,
+  buildSetFailed,
+} from './item-states.ts';
 
 export interface Item extends Plain<pb.ScheduledItem> {
   /** The other user, if the message must create its direct conversation. Otherwise empty. */
@@ -61,8 +76,6 @@ export interface LaneItem extends ItemKey, Pick<Claim, 'version' | 'dueTimeMs' |
   readonly isOpen: boolean;
 }
 
-/** Matches the sent messages that keep their content, because a backup may have pinned the logs without them. */
-export const IS_KEPT = `attempt_at = 'infinity'`;
 /** After this time, another node may take over a claim. */
 export const LEASE_MS = 30_000;
 export const REVOKED_TEXT =
@@ -78,15 +91,11 @@ const ITEMS_MAX = 200;
 const PAGE_BYTES = 128 * 1024;
 
 const KEY = 'user_id = $1 and item_id = $2';
-const IS_OPEN = `state not in ('sent', 'canceled') and kind <> 'notice'`;
-/** The log may already have an item that a restore repeats, so it cannot change until the worker has checked. */
-const IS_UNSENT = `state in ('pending', 'failed') and client_seq >= 0`;
-const IS_CLAIMED = `state = 'sending' and attempt_at = $3::text::timestamptz`;
-const NOW_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
-const CLEAR = `encrypted = null, failure = null, media_ids = '{}', session_id = null, attempt_at = null`;
+const IS_OPEN = `${buildIsUnfinished()} and kind <> 'notice'`;
+const IS_CLAIMED = `${IS_SENDING} and attempt_at = $3::text::timestamptz`;
 const COLUMNS = `i.*, kind = 'message' and not ${buildSessionCheck('i')} as is_revoked`;
 /** A condition on `d`. A message waits while its author is locked, unless the log may already have it. */
-export const IS_DUE: string = `attempt_at <= now() and not (kind = 'message' and state = 'pending' and client_seq >= 0
+export const IS_DUE: string = `attempt_at <= now() and not (kind = 'message' and ${IS_WAITING}
   and ${buildAccountState('d.user_id')} = 'locked' and ${buildSessionCheck('d')})`;
 const LOCK = `select 1 from users where user_id = $1 and kind <> 'deleted' for no key update`;
 const INSERT = `insert into scheduled_items
@@ -111,10 +120,7 @@ const QUEUE: QueueTable = {
         and d.state = 'pending' and d.failure is null and d.client_seq >= 0)))`,
   isPending: `attempt_at <= now() + interval '${LEASE_MS} ms'`,
   orderBy: 'attempt_at, created_at',
-  // A new number exceeds the lane's others even if the clock has moved back.
-  onClaim: `state = 'sending',
-    client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else greatest(${NOW_US},
-      (select max(abs(client_seq)) + 1 from scheduled_items o where o.user_id = i.user_id and o.lane = i.lane)) end`,
+  onClaim: SET_CLAIMED,
   columns: `${COLUMNS}, attempt_at::text as lease,
     ${buildAccountState('i.user_id')} as account_state,
     (select abs(client_seq) <> i.client_seq from scheduled_items o
@@ -126,21 +132,21 @@ const SQL = {
       sum(length(encrypted)) over (order by item_id rows between unbounded preceding and 1 preceding) as bytes
     from scheduled_items i where user_id = $1 and ($2::uuid is null or item_id > $2) and ${IS_OPEN}) page
     where coalesce(bytes, 0) < ${PAGE_BYTES} order by item_id`,
-  update: `update scheduled_items i set state = 'pending', failure = null, version = version + 1, session_id = $4,
+  update: `update scheduled_items i set ${SET_PENDING}, version = version + 1, session_id = $4,
       due_at = greatest(coalesce($5, due_at), now()), attempt_at = greatest(coalesce($5, due_at), now()),
       encrypted = coalesce($6, encrypted), media_ids = coalesce($7, media_ids)
     where ${KEY} and $3::bigint in (0, version) and ${IS_UNSENT} returning ${COLUMNS}`,
-  cancel: `update scheduled_items i set state = 'canceled', client_seq = ${NOW_US}, ${CLEAR}
+  cancel: `update scheduled_items i set ${SET_CANCELED}
     where ${KEY} and (state = 'canceled' or ${IS_UNSENT}) returning ${COLUMNS}`,
-  keep: `update scheduled_items set state = 'sent', failure = null, attempt_at = 'infinity'
+  keep: `update scheduled_items set ${SET_KEPT}
     where ${KEY} and client_seq = $3 and kind = 'message' and ${IS_BACKUP_PENDING} returning 1`,
   clearKept: `update scheduled_items set ${CLEAR} where ${IS_KEPT} and not ${IS_BACKUP_PENDING}`,
-  complete: `update scheduled_items set state = 'sent', ${CLEAR} where ${KEY} and client_seq = $3`,
+  complete: `update scheduled_items set ${SET_SENT} where ${KEY} and client_seq = $3`,
   lane: `with items as (select item_id, version, due_at, created_at, abs(client_seq) as client_seq,
-      state not in ('sent', 'canceled') and client_seq >= 0 as is_open
+      ${buildIsUnfinished()} and ${IS_NO_REPEAT} as is_open
     from scheduled_items where user_id = $1 and lane = (select lane from scheduled_items where ${KEY}))
     select * from items where not exists (select from items where client_seq = $3)`,
-  markSent: `update scheduled_items set state = 'sent', client_seq = found.number, ${CLEAR}
+  markSent: `update scheduled_items set ${SET_SENT}, client_seq = found.number
     from unnest($2::uuid[], $3::bigint[]) found (id, number) where user_id = $1 and item_id = found.id`,
   postpone: `update scheduled_items set state = $4, attempt_at = now() + $5 * interval '1 ms',
       failure = case when kind = 'notice' then failure else $6 end
@@ -373,7 +379,7 @@ function buildSessionCheck(item: string): string {
 }
 
 function buildFailure(condition: string): string {
-  return `with failed as (update scheduled_items set state = 'failed', failure = $4, attempt_at = null
+  return `with failed as (update scheduled_items set ${buildSetFailed('$4')}
       where ${KEY} and ${condition} returning *)
     insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at, failure)
     select user_id, $5, 'notice', conversation_id, user_id, now(), now(), $6 from failed

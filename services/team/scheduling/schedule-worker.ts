@@ -7,7 +7,8 @@ import { Job } from '../../../platform/jobs/job.ts';
 import { QueueJob } from '../../../platform/jobs/queue-job.ts';
 import { SCHEDULE_JOB, type SendHint } from '../contract.ts';
 import { isTemporary, type SenderDependencies, sendItem } from './item-sender.ts';
-import { type Claim, IS_DUE, IS_KEPT, LEASE_MS, type ScheduleTable } from './schedule-table.ts';
+import { type Claim, IS_DUE, LEASE_MS, type ScheduleTable } from './schedule-table.ts';
+import { IS_KEPT } from './item-states.ts';
 
 export interface WorkerDependencies extends SenderDependencies {
   readonly probe: WorkProbe;
