@@ -16,7 +16,7 @@ import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { hasRole, type Config } from '../../platform/config/config.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import { listApplicationAdvice } from './application-advice.ts';
-import { probeAttachments } from './attachment-probe.ts';
+import { probeAttachments } from '../../services/upgrades/attachment-probe.ts';
 import { diagnoseDamage, diagnoseFork } from './backup-check.ts';
 import type { ProbeResult } from './contract.ts';
 import {
@@ -24,7 +24,7 @@ import {
   findSkippedUsers,
   findStalePositions,
   findUncopiedDatabase,
-} from './database-probes.ts';
+} from '../../services/upgrades/database-probes.ts';
 import { withDeadline } from './deadline.ts';
 import { FileProbe } from './file-probe.ts';
 import { findEventLosses } from './event-loss-probe.ts';

@@ -7,7 +7,7 @@ import { readUserId, toUuid } from '../../platform/database/rows.ts';
 import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { REMAINING_ACCESS } from './contract.ts';
-import { hasTable } from './database-probes.ts';
+import { hasTable } from '../../services/upgrades/database-probes.ts';
 import { withDeadline } from './deadline.ts';
 
 type Queries = Pick<Database, 'query'>;

@@ -37,7 +37,7 @@ import {
   readImportedGroup,
   updateImportedGroup,
 } from './import/access/group-access.ts';
-import { GroupDmBackfill } from './import/store/group-dm-backfill.ts';
+import { GroupDmBackfill } from '../upgrades/group-dm-backfill.ts';
 
 interface HistoryHandlers
   extends ImportHandlers,

@@ -7,7 +7,7 @@ import { after, before, beforeEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { StoreGuard } from '../../services/recovery/ownership/store-guard.ts';
-import { findUncopiedDatabase } from '../../admin/health/database-probes.ts';
+import { findUncopiedDatabase } from '../../services/upgrades/database-probes.ts';
 import { loadConfig, type LoadedConfig } from '../../platform/config/config.ts';
 import { adoptStore } from '../../services/recovery/migration/adopt-store.ts';
 import {

@@ -31,7 +31,12 @@ import { PgSetup } from './users/pg-setup.ts';
 import { PgSignupRequests } from './sign-in/pg-signup-requests.ts';
 import { PgVaults } from './keys/pg-vaults.ts';
 import { NameEncryption } from './users/name-encryption.ts';
-import { NAMES, PUSH_TOKENS, encryptRows, type EncryptionOutcome } from './users/encrypt-rows.ts';
+import {
+  NAMES,
+  PUSH_TOKENS,
+  encryptRows,
+  type EncryptionOutcome,
+} from '../../upgrades/encrypt-rows.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';
 
 type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {

@@ -20,7 +20,7 @@ import {
   readUserId,
   toUuid,
 } from '../../../platform/database/rows.ts';
-import type { EncryptionOutcome } from '../../accounts/identity/users/encrypt-rows.ts';
+import type { EncryptionOutcome } from '../../upgrades/encrypt-rows.ts';
 import { toOptionalUuid } from '../../accounts/identity/invitations/pg-invite-queue.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
@@ -36,7 +36,7 @@ import type {
 } from './contract.ts';
 import { getContentSequence } from '../events/event-redaction.ts';
 import { DeliveryRedactor, listUserUuids } from './delivery-redactor.ts';
-import { encryptStoredUrls, readUrl, toEncryptedUrlColumns } from './url-encryption.ts';
+import { encryptStoredUrls, readUrl, toEncryptedUrlColumns } from '../../upgrades/webhook-urls.ts';
 import { buildBody } from './webhook-client.ts';
 import { CREATOR_COLUMNS, SUSPENSION_REASON } from './webhook-creators.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';

@@ -17,7 +17,7 @@ import { ApplicationFanout } from './application-fanout.ts';
 import { ApplicationSenders } from './application-senders.ts';
 import { ContentCheck } from './content-check.ts';
 import { URL_ENCRYPTION_JOB, type Webhook } from './contract.ts';
-import { PLAINTEXT_URLS } from './url-encryption.ts';
+import { PLAINTEXT_URLS } from '../../upgrades/webhook-urls.ts';
 import { describeWebhook, WebhookAdminService } from './webhook-admin.ts';
 import { WebhookClient } from './webhook-client.ts';
 import { findWebhookCreator } from './webhook-creators.ts';

@@ -4,7 +4,7 @@ import type { IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from './contract.ts';
-import { IndexUpgrade } from './index-upgrade.ts';
+import { IndexUpgrade } from '../../upgrades/index-upgrade.ts';
 import { IndexWorker, type IndexDependencies } from './index-worker.ts';
 import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';

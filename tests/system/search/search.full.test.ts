@@ -9,7 +9,7 @@ import { waitFor } from '../../../core/testing/wait-for.ts';
 import { Database } from '../../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { migrate } from '../../../platform/database/migrate.ts';
-import { IndexUpgrade } from '../../../services/indexes/search/index-upgrade.ts';
+import { IndexUpgrade } from '../../../services/upgrades/index-upgrade.ts';
 import { LegacyIndex } from '../../../services/indexes/search/legacy-index.ts';
 import {
   PartBuilder,

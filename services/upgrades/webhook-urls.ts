@@ -2,15 +2,11 @@
  * Encrypts webhook URLs at rest, because they often contain a secret. Versions up to 0.6.0 stored them as plaintext in
  * `url`.
  */
-import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
-import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { readBytes, readText } from '../../../platform/database/rows.ts';
-import {
-  BATCH,
-  encryptRows,
-  type EncryptionOutcome,
-} from '../../accounts/identity/users/encrypt-rows.ts';
-import { SCHEMA } from './webhook-schema.ts';
+import type { Database, DatabaseSession, Row } from '../../platform/database/database.ts';
+import type { FieldCipher } from '../../platform/database/field-cipher.ts';
+import { readBytes, readText } from '../../platform/database/rows.ts';
+import { BATCH, encryptRows, type EncryptionOutcome } from './encrypt-rows.ts';
+import { SCHEMA } from '../backend/webhooks/webhook-schema.ts';
 
 type CreateCipher = (wrappedKey: Uint8Array) => FieldCipher;
 

@@ -2,30 +2,30 @@
  * Converts the group DMs that earlier releases imported as ordinary groups. It visits each user's conversations once.
  * Every step is idempotent, so nodes may repeat each other's work.
  */
-import type { Timers } from '../../../../core/clock.ts';
-import { toParleyError, type ParleyError } from '../../../../core/errors.ts';
-import { GROUP_DM_MEMBERS_MAX } from '../../../../core/rules/group-dm.ts';
-import { encodeUuid, ID_BYTES, parseId, encodeId } from '../../../../core/ids.ts';
-import type { Logger } from '../../../../core/monitoring/observe.ts';
-import { setOriginTime } from '../../../../core/commands/origin-time.ts';
-import { isQuarantinedError } from '../../../../core/quarantine-error.ts';
-import { SYSTEM_USER_ID } from '../../../../core/rules/system-user.ts';
-import { MINUTE } from '../../../../core/units.ts';
-import type { Plain } from '../../../../proto/codec.ts';
-import type { Conversation } from '../../../../proto/gen/parley/v1/types_pb.ts';
-import type { Database, Statement } from '../../../../platform/database/database.ts';
-import { readText, readUserId, toUuid } from '../../../../platform/database/rows.ts';
-import { Job } from '../../../../platform/jobs/job.ts';
-import type { IdentityService } from '../../../accounts/identity/identity.ts';
-import { ANONYMOUS_CALLER } from '../../../accounts/identity/nobody.ts';
+import type { Timers } from '../../core/clock.ts';
+import { toParleyError, type ParleyError } from '../../core/errors.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/rules/group-dm.ts';
+import { encodeUuid, ID_BYTES, parseId, encodeId } from '../../core/ids.ts';
+import type { Logger } from '../../core/monitoring/observe.ts';
+import { setOriginTime } from '../../core/commands/origin-time.ts';
+import { isQuarantinedError } from '../../core/quarantine-error.ts';
+import { SYSTEM_USER_ID } from '../../core/rules/system-user.ts';
+import { MINUTE } from '../../core/units.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Database, Statement } from '../../platform/database/database.ts';
+import { readText, readUserId, toUuid } from '../../platform/database/rows.ts';
+import { Job } from '../../platform/jobs/job.ts';
+import type { IdentityService } from '../accounts/identity/identity.ts';
+import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import {
   encodeGroupDmAlias,
   encodeImportedGroupDm,
   NAME_SEPARATOR,
   wasGroupDm,
-} from '../../imported-group-dms.ts';
-import { GROUP_DM_JOB } from '../../contract.ts';
-import type { BrokerClient } from '../../../../platform/broker-client/broker-client.ts';
+} from '../import-export/imported-group-dms.ts';
+import { GROUP_DM_JOB } from '../import-export/contract.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 interface GroupDmBackfillOptions {
   readonly database: Database;

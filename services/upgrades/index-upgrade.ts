@@ -3,20 +3,20 @@
  * legacy index. The upgrade runs between the indexer's rounds, so the two never write to the same conversation
  * concurrently.
  */
-import type { Clock } from '../../../core/clock.ts';
-import { countShards, type ShardCount } from '../../../core/shard-count.ts';
+import type { Clock } from '../../core/clock.ts';
+import { countShards, type ShardCount } from '../../core/shard-count.ts';
 import {
   BLOCK_ROWS,
   type Backfill,
   type BackfillStep,
   type PartMatch,
   type SearchScope,
-} from './contract.ts';
-import type { LegacyIndex } from './legacy-index.ts';
-import { getBlockNumber, type PartBuilder } from './part-builder.ts';
-import { compareNewestFirst } from './search-scope.ts';
-import type { SearchTables } from './search-tables.ts';
-import type { TokenHashes } from './token-hashes.ts';
+} from '../indexes/search/contract.ts';
+import type { LegacyIndex } from '../indexes/search/legacy-index.ts';
+import { getBlockNumber, type PartBuilder } from '../indexes/search/part-builder.ts';
+import { compareNewestFirst } from '../indexes/search/search-scope.ts';
+import type { SearchTables } from '../indexes/search/search-tables.ts';
+import type { TokenHashes } from '../indexes/search/token-hashes.ts';
 
 interface IndexUpgradeOptions {
   readonly tables: Pick<SearchTables, 'listBackfills' | 'putBackfill' | 'find'>;

@@ -3,10 +3,10 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Database } from '../../platform/database/database.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import { readUsedStores } from '../../services/recovery/ownership/used-stores.ts';
-import type { Finding } from './contract.ts';
-import { formatCount } from './wording.ts';
-import { countSkipped } from '../../services/team/channels/skipped-users.ts';
+import { readUsedStores } from '../recovery/ownership/used-stores.ts';
+import type { Finding } from '../../admin/health/contract.ts';
+import { formatCount } from '../../admin/health/wording.ts';
+import { countSkipped } from '../team/channels/skipped-users.ts';
 
 type Queries = Pick<Database, 'query'>;
 

@@ -6,7 +6,7 @@ import { decodeId, encodeUuid, SEQUENCE_MAX, splitRawIds } from '../../core/ids.
 import { getMediaIds } from '../../core/rules/message-media.ts';
 import type { BrokerJournal } from '../../platform/broker-client/broker-queries.ts';
 import type { Database } from '../../platform/database/database.ts';
-import type { ProbeResult } from './contract.ts';
+import type { ProbeResult } from '../../admin/health/contract.ts';
 
 const SHARDS_MAX = 16;
 const CONVERSATIONS_MAX = 64;

@@ -3,19 +3,19 @@
  * own transaction, so completed work survives a crash and several nodes can share the job.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { toParleyError } from '../../../../core/errors.ts';
-import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import type { Database, DatabaseSession, Row } from '../../../../platform/database/database.ts';
-import { runTransaction } from '../../../../platform/database/migrate.ts';
+import { toParleyError } from '../../core/errors.ts';
+import type { FieldCipher } from '../../platform/database/field-cipher.ts';
+import type { Database, DatabaseSession, Row } from '../../platform/database/database.ts';
+import { runTransaction } from '../../platform/database/migrate.ts';
 import {
   toDeviceColumns,
   readDeviceNames,
   NAME_COLUMNS,
   readNames,
   toEncryptedColumns,
-} from './name-columns.ts';
-import { encryptPushColumns } from '../sessions/push-columns.ts';
-import { readText } from '../../../../platform/database/rows.ts';
+} from '../accounts/identity/users/name-columns.ts';
+import { encryptPushColumns } from '../accounts/identity/sessions/push-columns.ts';
+import { readText } from '../../platform/database/rows.ts';
 
 /** Batches are small because each account requires about 50 keyed hashes, which block other work in this process. */
 export const BATCH = 100;
