@@ -18,6 +18,7 @@ import { EMAIL } from './push/email/descriptor.ts';
 import { TEAM } from './team/descriptor.ts';
 import { BOTS } from './team/bots/descriptor.ts';
 import { USAGE } from './team/usage/descriptor.ts';
+import { UPGRADES } from './upgrades/descriptor.ts';
 import { BACKUP_JOB } from './recovery/backup/contract.ts';
 import { LOSS_JOB, REPAIR_JOB } from './recovery/inventory/contract.ts';
 
@@ -41,6 +42,7 @@ export const SERVICES = {
   history: HISTORY,
   importJobs: IMPORT_JOBS,
   invitations: INVITATIONS,
+  upgrades: UPGRADES,
 };
 
 /** The state and jobs of platform/, of recovery/ and of the node itself. */

@@ -24,7 +24,7 @@ const ORDER = splitWords({
     messages bots dispatch store-client admission runtime`,
   platform:
     'i18n system outbound database data-directory config postgres redis jobs journal broker-client service',
-  services: 'media accounts push indexes backend team import-export recovery',
+  services: 'media accounts push indexes backend team import-export upgrades recovery',
   cluster: 'links membership join local',
   server: 'monitoring accounts operator routes threads live workers edge *',
 });

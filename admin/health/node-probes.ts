@@ -21,7 +21,6 @@ import { diagnoseDamage, diagnoseFork } from './backup-check.ts';
 import type { ProbeResult } from './contract.ts';
 import {
   findDroppedWebhooks,
-  findSkippedUsers,
   findStalePositions,
   findUncopiedDatabase,
 } from '../../services/upgrades/database-probes.ts';
@@ -39,6 +38,8 @@ import { describeWebSockets, listWebSocketAdvice } from './websocket-advice.ts';
 import type { NodeState } from '../server-status.ts';
 import { getMarkingState } from '../../platform/system/background-marking.ts';
 import { isDependencyLost } from '../../platform/system/dependency-state.ts';
+import { findSkippedUsers } from './skipped-users-probe.ts';
+import { readUsedStores } from '../../services/recovery/ownership/used-stores.ts';
 
 export interface StoredData {
   readonly database: Pick<Database, 'query'>;
@@ -199,7 +200,7 @@ export class NodeProbes {
     const { database } = this.#requireData();
     return {
       troubles: [
-        ...(await findUncopiedDatabase(database, config)),
+        ...(await findUncopiedDatabase(database, config, readUsedStores(config.dataDir))),
         ...(await findDroppedWebhooks(database)),
       ],
     };

@@ -25,7 +25,6 @@ import {
   type ContactChange,
   type Revocation,
   ACCOUNT_CLEANUP_JOB,
-  ACCOUNT_MIGRATION_JOB,
 } from '../../services/accounts/identity/contract.ts';
 import { checkApplicationJwt } from '../../platform/config/jwt/jwt-settings.ts';
 import { Identity } from '../../services/accounts/identity/identity.ts';
@@ -38,7 +37,6 @@ import type {
   ProviderFailure,
   SyncGroups,
 } from '../../services/accounts/identity/sign-in/sso/provider.ts';
-import { attributeTokens } from '../../services/accounts/identity/service-tokens/token-creators.ts';
 import { inspectDatabase } from '../../services/recovery/inventory/store-contents.ts';
 import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
 import { UserGroups } from '../../services/team/user-groups/user-groups.ts';
@@ -103,6 +101,7 @@ export interface AccountsOptions extends SessionOutageOptions {
 
 export interface Accounts extends AdminAccounts {
   readonly target: DatabaseTarget;
+  readonly cipher: PgStores['cipher'];
   readonly applicationTable: PgStores['applications'];
   readonly sessionStore: PgStores['sessions'];
   readonly keyedRequests: PgStores['keyedRequests'];
@@ -135,7 +134,6 @@ export async function startAccounts(
   let passwords: ArgonPasswords | undefined;
   let userGroups: UserGroups | undefined;
   let maintenance: readonly Job[] = [];
-  let migration: Job | undefined;
   let providerChecks: ProviderChecks | undefined;
   const stopping = new AbortController();
   const mails = new Tasks({ max: MAILS_MAX, log });
@@ -146,7 +144,7 @@ export async function startAccounts(
     userGroups?.stop();
     stopping.abort();
     await Promise.race([mails.stop(), sleep(MAILS_STOP_MS, undefined, { ref: false })]);
-    await Promise.all([migration?.stop(), groups.stop()]);
+    await groups.stop();
     await passwords?.stop();
     await options.audit.stop();
     await stores?.stop();
@@ -167,8 +165,6 @@ export async function startAccounts(
     await options.applications.open(opened.applications);
     options.audit.start(opened.audit);
     await opened.beginNameEncryption();
-    migration = createMigrationJob(opened, options, stopping.signal);
-    migration.start();
     const { passwordThreads } = getPoolSizes(readNodeShare(config));
     passwords = createPasswordHasher(config, passwordThreads(config.passwordMemoryKib));
     userGroups = await startUserGroups(options, opened);
@@ -201,6 +197,7 @@ export async function startAccounts(
     return {
       ...{ target, identity, administration, provider },
       database: opened.database,
+      cipher: opened.cipher,
       registry: createRegistry(options, opened),
       applicationTable: opened.applications,
       audit: opened.audit,
@@ -276,23 +273,6 @@ function createRegistry(options: AccountsOptions, stores: PgStores): Application
     onTokenRevoked: options.onTokenRevoked,
     clock: options.clock,
   });
-}
-
-/** Migrates existing accounts after an upgrade, in the background. */
-function createMigrationJob(stores: PgStores, { log }: AccountsOptions, signal: AbortSignal): Job {
-  const run = async (): Promise<void> => {
-    await attributeTokens(stores, signal);
-    if ((await stores.encryptNames(signal)) === 'traces')
-      log.warn(
-        'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
-      );
-    if ((await stores.encryptPushTokens(signal)) === 'traces')
-      log.warn(
-        'push tokens are now encrypted; to remove the old values from free space, run `vacuum full devices` in the accounts database, which blocks sign-ins while it runs',
-      );
-  };
-  const timing = { timers: REAL_TIMERS, limitMs: Infinity, retryMsMax: MINUTE };
-  return new Job({ ...ACCOUNT_MIGRATION_JOB, ...timing, log, run });
 }
 
 /** Returns the running accounts database, or undefined if none is running. */

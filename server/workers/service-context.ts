@@ -13,8 +13,10 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { IdResolver } from '../../services/accounts/applications/id-resolver.ts';
 import { KAFKA_GROUP } from '../../services/backend/events/contract.ts';
 import { getGroupName } from '../../services/backend/webhooks/webhook-runner.ts';
+import type { IndexUpgradeOptions } from '../../services/indexes/search/postgres-index.ts';
 import { GatewayLiveUsers } from '../../services/push/live-users.ts';
 import type { SERVICES } from '../../services/service-list.ts';
+import { IndexUpgrade } from '../../services/upgrades/index-upgrade.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { createImportFork } from './import-jobs.ts';
 import { createGroupDeletion } from './moderation.ts';
@@ -56,6 +58,7 @@ export function createServiceContext(options: WorkersOptions, host: ServiceHost<
     channelNames: createChannelNames(host),
     deletion: createGroupDeletion(options),
     createPushThreads: createPushThreadFactory(options),
+    createIndexUpgrade: (upgrade: IndexUpgradeOptions) => new IndexUpgrade(upgrade),
     forkImport: createImportFork(options),
     getSendCounts: async () => (await options.gateway?.getSendCounts()) ?? [],
     getFileStore: () => {

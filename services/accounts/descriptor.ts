@@ -3,7 +3,6 @@ import { MIGRATIONS } from '../../platform/database/shared-schema.ts';
 import type { Declaration, ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import {
   ACCOUNT_CLEANUP_JOB,
-  ACCOUNT_MIGRATION_JOB,
   INVITATION_JOB,
   PROVIDER_CHECK_JOB,
   REVOCATION_JOB,
@@ -22,7 +21,6 @@ export const ACCOUNTS = {
   tables: { ...APPLICATION_TABLES, ...AUDIT_TABLES, ...IDENTITY_TABLES },
   jobs: [
     ACCOUNT_CLEANUP_JOB,
-    ACCOUNT_MIGRATION_JOB,
     AUDIT_JOB,
     DIRECTORY_JOB,
     PROVIDER_CHECK_JOB,

@@ -1,5 +1,4 @@
 /** The common format for imported history, which all readers produce and the importer consumes. */
-import type { JobKind } from '../../platform/jobs/job.ts';
 
 /** The key of the bot that creates the groups whose creator is unknown. */
 export const IMPORT_BOT = '(import)';
@@ -297,5 +296,3 @@ export interface HistorySink {
   /** Reports an item that cannot be imported, and its location. */
   reportSkipped(what: string, where: string, loss?: SkipInfo): void;
 }
-
-export const GROUP_DM_JOB: JobKind = { name: 'converting imported group DMs', table: 'backfills' };

@@ -3,13 +3,12 @@ import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { durable, temporary } from '../../platform/service/tables.ts';
 import { hasRole } from '../../platform/config/config.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
-import { GROUP_DM_JOB } from './contract.ts';
 import { IMPORT_JOB } from './jobs/contract.ts';
 
 export const HISTORY = {
   schema: undefined,
   tables: { import_records: durable('rewind', 'recreated', 'noUserIds') },
-  jobs: [GROUP_DM_JOB],
+  jobs: [],
   pool: { poolMax: 1 },
   gatewayCalls: ['createExportLink', 'openExport', 'readExportChunk', 'closeExport'],
   adminCalls: [

@@ -37,7 +37,6 @@ import {
   readImportedGroup,
   updateImportedGroup,
 } from './import/access/group-access.ts';
-import { GroupDmBackfill } from '../upgrades/group-dm-backfill.ts';
 
 interface HistoryHandlers
   extends ImportHandlers,
@@ -76,7 +75,6 @@ export class History implements HistoryHandlers, ExportCalls {
   readonly #imports: Imports;
   readonly #exports: Exports;
   readonly #database: Database;
-  readonly #groupDms: GroupDmBackfill;
   readonly #links: ExportLinks;
   readonly #records: ItemRecords;
 
@@ -86,18 +84,12 @@ export class History implements HistoryHandlers, ExportCalls {
     this.#imports = new Imports({ ...options, media: files });
     this.#exports = new Exports(options);
     this.#database = options.database;
-    this.#groupDms = new GroupDmBackfill(options);
     this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);
     this.#records = new ItemRecords(this.#database, secret);
   }
 
-  start(): void {
-    this.#groupDms.start();
-  }
-
-  async stop(): Promise<void> {
+  stop(): void {
     this.#exports.stop();
-    await this.#groupDms.stop();
   }
 
   readonly metrics = (): [] => [];

@@ -22,7 +22,6 @@ export const COLLECTION_JOB: JobKind = {
   formerWarning: 'removing unreferenced files failed and will be retried',
   table: 'media_uses',
 };
-export const FILE_NAMES_JOB: JobKind = { name: 'encrypting old file names', table: 'media' };
 export const PROCESSING_JOB: JobKind = {
   name: 'processing uploaded files',
   formerWarning: 'file processing is delayed',

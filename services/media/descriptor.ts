@@ -3,7 +3,7 @@ import { hasRole } from '../../platform/config/config.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { derived, durable } from '../../platform/service/tables.ts';
-import { COLLECTION_JOB, FILE_NAMES_JOB, PROCESSING_JOB } from './contract.ts';
+import { COLLECTION_JOB, PROCESSING_JOB } from './contract.ts';
 
 export const MEDIA = {
   schema: undefined,
@@ -17,7 +17,7 @@ export const MEDIA = {
     media_positions: derived('noUserIds'),
     media_quotas: durable('rewindPerUser', 'administration', 'cascade'),
   },
-  jobs: [PROCESSING_JOB, COLLECTION_JOB, FILE_NAMES_JOB],
+  jobs: [PROCESSING_JOB, COLLECTION_JOB],
   // A connection outlasts the interval between polls of the processing queues, because connecting costs more than a poll.
   pool: { poolMax: 4, idleMs: 40_000 },
   gatewayCalls: [],

@@ -25,7 +25,7 @@ import { Job } from '../../platform/jobs/job.ts';
 import { TableWalk } from '../../platform/jobs/table-walk.ts';
 import { StorageLimits } from './storage-limits.ts';
 import { openFileDisk } from './file-disk.ts';
-import { COLLECTION_JOB, FILE_NAMES_JOB } from './contract.ts';
+import { COLLECTION_JOB } from './contract.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { ProbedService } from '../../platform/outbound/probed-service.ts';
 import { OutageFilter } from './outage-filter.ts';
@@ -54,17 +54,14 @@ export class MediaRuntime {
   readonly #scans: AttachmentScans | undefined;
   readonly #scanner: ProbedService | undefined;
   readonly #previewFetcher: PreviewFetcher;
-  readonly #names: NameEncryption;
   readonly #stopping = new AbortController();
-  readonly #log: Logger;
   readonly jobs: readonly Job[];
 
   constructor(options: MediaRuntimeOptions) {
     const { config, database, secret, broker, log } = options;
     const files = options.getFileStore();
-    this.#log = log;
     this.#previewFetcher = new PreviewFetcher(config);
-    this.#names = new NameEncryption(database, secret);
+    const names = new NameEncryption(secret);
     const limits = new StorageLimits({
       database,
       disk: openFileDisk(config),
@@ -74,7 +71,7 @@ export class MediaRuntime {
           : (options.applications.get(scope)?.storageBytesMax ?? 0),
       clock: REAL_CLOCK,
     });
-    const tables = new MediaTables(database, this.#names, limits);
+    const tables = new MediaTables(database, names, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
     const { scanner, rejectsSamples } = watchScanner(config.mediaScanCommand, log);
@@ -127,12 +124,6 @@ export class MediaRuntime {
     this.jobs = [
       new Job({ ...periodic, ...COLLECTION_JOB, firstWait: Infinity, run: collect }),
       this.#createSweepJob(options),
-      new Job({
-        ...periodic,
-        ...FILE_NAMES_JOB,
-        limitMs: Infinity,
-        run: () => this.#encryptNames(),
-      }),
     ];
   }
 
@@ -162,13 +153,6 @@ export class MediaRuntime {
       services.privacy.waitForHolds().then(() => walk.step());
     const job: Job = new Job({ ...timing, ...COLLECTION_JOB, log, run });
     return job;
-  }
-
-  async #encryptNames(): Promise<void> {
-    if (await this.#names.backfill(this.#stopping.signal))
-      this.#log.warn(
-        'file names are now encrypted; to remove the old ones from free space, run `vacuum full media` in PostgreSQL at a quiet time',
-      );
   }
 }
 

@@ -6,7 +6,8 @@ import { decodeId, encodeUuid, SEQUENCE_MAX, splitRawIds } from '../../core/ids.
 import { getMediaIds } from '../../core/rules/message-media.ts';
 import type { BrokerJournal } from '../../platform/broker-client/broker-queries.ts';
 import type { Database } from '../../platform/database/database.ts';
-import type { ProbeResult } from '../../admin/health/contract.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Probe } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 
 const SHARDS_MAX = 16;
 const CONVERSATIONS_MAX = 64;
@@ -16,7 +17,7 @@ export async function probeAttachments(
   database: Pick<Database, 'query'>,
   journal: BrokerJournal,
   shards: number,
-): Promise<ProbeResult> {
+): Promise<Partial<Plain<Probe>>> {
   const length = Math.min(shards, SHARDS_MAX);
   const ids = new Set<string>();
   const sampleShard = async (shard: number): Promise<void> => {
@@ -32,7 +33,7 @@ export async function probeAttachments(
   if (recorded.length === ids.size) return {};
   return {
     notes: [
-      `Warning: ${ids.size - recorded.length} of ${ids.size} sampled attachments have no file. Unless their uploaders deleted them, a restore lost them: see "Damage from earlier versions" in docs/operate/upgrade-notes.md.`,
+      `Warning: ${ids.size - recorded.length} of ${ids.size} sampled attachments have no file. Unless their uploaders deleted them, a restore lost them: see "Damage from earlier versions" in docs/operate/old-data.md.`,
     ],
   };
 }

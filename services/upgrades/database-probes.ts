@@ -3,14 +3,13 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Database } from '../../platform/database/database.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import { readUsedStores } from '../recovery/ownership/used-stores.ts';
-import type { Finding } from '../../admin/health/contract.ts';
-import { formatCount } from '../../admin/health/wording.ts';
-import { countSkipped } from '../team/channels/skipped-users.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Trouble } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 
+type Finding = Plain<Trouble>;
 type Queries = Pick<Database, 'query'>;
 
-const GUIDE = '"Damage from earlier versions" in docs/operate/upgrade-notes.md';
+const GUIDE = '"Damage from earlier versions" in docs/operate/old-data.md';
 /** Selects the positions in shards. A row without an epoch can be a plain lease, such as a webhook worker's slot. */
 const SHARD_POSITIONS = {
   'parley_consumers.positions': 'epoch is not null',
@@ -21,8 +20,9 @@ const SHARD_POSITIONS = {
 export async function findUncopiedDatabase(
   database: Queries,
   { dataDir, nodeId }: Pick<Config, 'dataDir' | 'nodeId'>,
+  used: { readonly isSwitchVerified?: boolean },
 ): Promise<Finding[]> {
-  if (readUsedStores(dataDir).isSwitchVerified === true) return [];
+  if (used.isSwitchVerified === true) return [];
   const embedded = join(dataDir, 'postgres');
   const [marker, firstStart] = await Promise.all(
     [join(embedded, 'PG_VERSION'), join(dataDir, 'used.json')].map((path) =>
@@ -67,7 +67,7 @@ export async function findDroppedWebhooks(database: Queries): Promise<Finding[]>
   return [
     {
       node: 0,
-      what: `the database was copied without ${formatCount(dropped, 'webhook')} and the positions of event consumers`,
+      what: `the database was copied without ${dropped} webhook${dropped === 1 ? '' : 's'} and the positions of event consumers`,
       advice: `add each webhook again with parley webhook add, and see ${GUIDE}`,
     },
   ];
@@ -94,15 +94,6 @@ export async function findStalePositions(
       advice: `a backup from before a split was restored, so repeat the split: parley shard split --to ${count} --yes`,
     },
   ];
-}
-
-export async function findSkippedUsers(database: Queries): Promise<Finding[]> {
-  return (await countSkipped(database)).map(({ conversationId, count }) => ({
-    node: 0,
-    what: `the default channel ${conversationId} is full, quarantined or unavailable, and has skipped ${formatCount(count, 'new user')}`,
-    advice:
-      'raise PARLEY_CHANNEL_MEMBERS_MAX, remove members, end the quarantine or fix any problems above, and the users join automatically; to stop waiting, turn off Default channel in its Details',
-  }));
 }
 
 /** Services create their tables on first use. */

@@ -1,30 +1,23 @@
 /**
- * A background job that encrypts the names, push tokens and URLs that older versions stored as plain text. Each batch is its
- * own transaction, so completed work survives a crash and several nodes can share the job.
+ * Encrypts the rows that an earlier version stored as plain text. Each batch is its own transaction,
+ * so completed work survives a crash and several nodes can share the job.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../core/errors.ts';
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';
-import type { Database, DatabaseSession, Row } from '../../platform/database/database.ts';
+import type { Database, DatabaseSession } from '../../platform/database/database.ts';
 import { runTransaction } from '../../platform/database/migrate.ts';
-import {
-  toDeviceColumns,
-  readDeviceNames,
-  NAME_COLUMNS,
-  readNames,
-  toEncryptedColumns,
-} from '../accounts/identity/users/name-columns.ts';
-import { encryptPushColumns } from '../accounts/identity/sessions/push-columns.ts';
-import { readText } from '../../platform/database/rows.ts';
 
 /** Batches are small because each account requires about 50 keyed hashes, which block other work in this process. */
 export const BATCH = 100;
-/** Larger tables are rewritten only on the operator's request, because no one can sign in during the rewrite. */
+/** Larger tables are rewritten only on the operator's request, because a rewrite blocks every query on its table. */
 const REWRITTEN_BYTES_MAX = 64 * 1024 * 1024;
+/** Waiting for a table lock blocks other queries, so the wait is short. */
+const REWRITE_LOCK_MS = 2_000;
 const REWRITE_DUE = `insert into backfills (name, position) values ($1, '00000000-0000-0000-0000-000000000000')
   on conflict (name) do update set finished_at = null`;
 
-interface EncryptionJob<Key = FieldCipher> {
+export interface EncryptionJob<Key = FieldCipher> {
   /** Each function encrypts up to BATCH rows and returns their count. */
   readonly batches: readonly ((session: DatabaseSession, sealer: Key) => Promise<number>)[];
   /** The tables to rewrite afterwards, so that no plain text remains in their files. */
@@ -32,18 +25,6 @@ interface EncryptionJob<Key = FieldCipher> {
   /** The row of `backfills` that records a pending rewrite. */
   readonly rewriteName: string;
 }
-
-export const NAMES: EncryptionJob = {
-  batches: [encryptUsers, encryptDevices],
-  tables: ['users', 'user_words', 'devices'],
-  rewriteName: 'rewrite-sealed-names',
-};
-
-export const PUSH_TOKENS: EncryptionJob = {
-  batches: [encryptPushTokens],
-  tables: ['devices'],
-  rewriteName: 'rewrite-sealed-push-tokens',
-};
 
 /**
  * `nothing`: everything was already encrypted. `sealed`: everything is now encrypted, and the table pages no longer
@@ -92,56 +73,6 @@ async function withRetry<T>(signal: AbortSignal, work: () => Promise<T>): Promis
     }
 }
 
-/** If a row is being updated concurrently, either that update or a later batch encrypts it. */
-async function encryptUsers(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
-  const rows = await session.run(
-    `select user_id, username, display_name, profile_pic_url, status_text, sealed from users
-      where sealed is null order by user_id limit ${BATCH} for update skip locked`,
-  );
-  for (const row of rows) await encryptUser(session, sealer, row);
-  return rows.length;
-}
-
-async function encryptUser(session: DatabaseSession, sealer: FieldCipher, row: Row): Promise<void> {
-  const userId = readText(row, 'user_id');
-  await session.run(
-    `update users set (${NAME_COLUMNS}) = ($2, $3, $4, $5, $6, $7, $8, $9::bigint[])
-      where user_id = $1`,
-    [userId, ...toEncryptedColumns(sealer, userId, readNames(sealer, row))],
-  );
-  await session.run('delete from user_words where user_id = $1', [userId]);
-}
-
-async function encryptDevices(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
-  const rows = await session.run(
-    `select device_id, name, platform, sealed from devices
-      where sealed is null order by device_id limit ${BATCH} for update skip locked`,
-  );
-  for (const row of rows) {
-    const deviceId = readText(row, 'device_id');
-    await session.run(
-      'update devices set (name, platform, sealed) = ($2, $3, $4) where device_id = $1',
-      [deviceId, ...toDeviceColumns(sealer, deviceId, readDeviceNames(sealer, row))],
-    );
-  }
-  return rows.length;
-}
-
-async function encryptPushTokens(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
-  const rows = await session.run(
-    `select device_id, push_token from devices where push_provider <> '' and push_token <> ''
-      limit ${BATCH} for update skip locked`,
-  );
-  for (const row of rows) {
-    const deviceId = readText(row, 'device_id');
-    await session.run(
-      'update devices set (push_token, push_sealed, push_hash) = ($2, $3, $4) where device_id = $1',
-      [deviceId, ...encryptPushColumns(sealer, deviceId, readText(row, 'push_token'))],
-    );
-  }
-  return rows.length;
-}
-
 /** An earlier startup may have been interrupted after encrypting all rows but before the rewrite. */
 async function rewriteIfDue(
   session: DatabaseSession,
@@ -166,6 +97,9 @@ async function rewriteTables(
     [tables],
   );
   if (Number(size?.['bytes']) > REWRITTEN_BYTES_MAX) return 'traces';
-  for (const table of tables) await session.run(`vacuum full ${table}`);
+  // A session that fails is closed, so the setting cannot leak into the pool.
+  await session.run(`set lock_timeout = ${REWRITE_LOCK_MS}`);
+  for (const table of tables) await session.run(`vacuum (full, analyze) ${table}`);
+  await session.run('reset lock_timeout');
   return 'sealed';
 }

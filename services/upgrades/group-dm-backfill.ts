@@ -24,11 +24,11 @@ import {
   NAME_SEPARATOR,
   wasGroupDm,
 } from '../import-export/imported-group-dms.ts';
-import { GROUP_DM_JOB } from '../import-export/contract.ts';
+import { GROUP_DM_JOB } from './contract.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 interface GroupDmBackfillOptions {
-  readonly database: Database;
+  readonly database: Pick<Database, 'query'>;
   readonly broker: BrokerClient;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly cluster: { readonly epoch: number };

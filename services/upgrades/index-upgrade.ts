@@ -3,33 +3,10 @@
  * legacy index. The upgrade runs between the indexer's rounds, so the two never write to the same conversation
  * concurrently.
  */
-import type { Clock } from '../../core/clock.ts';
-import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import {
-  BLOCK_ROWS,
-  type Backfill,
-  type BackfillStep,
-  type PartMatch,
-  type SearchScope,
-} from '../indexes/search/contract.ts';
-import type { LegacyIndex } from '../indexes/search/legacy-index.ts';
-import { getBlockNumber, type PartBuilder } from '../indexes/search/part-builder.ts';
-import { compareNewestFirst } from '../indexes/search/search-scope.ts';
-import type { SearchTables } from '../indexes/search/search-tables.ts';
-import type { TokenHashes } from '../indexes/search/token-hashes.ts';
-
-interface IndexUpgradeOptions {
-  readonly tables: Pick<SearchTables, 'listBackfills' | 'putBackfill' | 'find'>;
-  readonly legacy: LegacyIndex;
-  readonly builder: PartBuilder;
-  readonly hashes: TokenHashes;
-  readonly shards: ShardCount;
-  /** The shards that this worker indexes. */
-  readonly getOwnedShards: () => readonly number[];
-  /** Throttles the backfill after each step, in the same way as the indexer. */
-  readonly throttle: (workedMs: number) => Promise<void>;
-  readonly clock: Clock;
-}
+import { countShards } from '../../core/shard-count.ts';
+import { BLOCK_ROWS, type Backfill, type BackfillStep } from '../indexes/search/contract.ts';
+import { getBlockNumber } from '../indexes/search/part-builder.ts';
+import type { IndexUpgradeOptions } from '../indexes/search/postgres-index.ts';
 
 const CONVERSATIONS_AT_ONCE = 16;
 /** The number of blocks that fit in one broker page. */
@@ -41,27 +18,11 @@ const POLL_MS = 2_000;
 
 export class IndexUpgrade {
   readonly #options: IndexUpgradeOptions;
-  #isBackfilled = false;
   #isFinished = false;
   #pollAtMs = -Infinity;
 
   constructor(options: IndexUpgradeOptions) {
     this.#options = options;
-  }
-
-  /** Returns the candidate parts from both indexes, newest first. */
-  async find(
-    query: string,
-    labels: readonly string[],
-    scope: SearchScope,
-  ): Promise<readonly PartMatch[]> {
-    const { tables, legacy, hashes } = this.#options;
-    this.#isBackfilled ||= !(await legacy.isNeeded());
-    // Read in this order, so that a block that is backfilled between the two reads is found twice instead of being
-    // missed.
-    const old = this.#isBackfilled ? [] : await legacy.find(query, labels, scope);
-    const current = await tables.find(hashes.hashQuery(query, labels), scope);
-    return [...old, ...current].toSorted(compareNewestFirst).slice(0, scope.limit);
   }
 
   /** Runs the upgrade for a short time. Returns true if this worker has more work to do immediately. */

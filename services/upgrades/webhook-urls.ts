@@ -1,33 +1,17 @@
-/**
- * Encrypts webhook URLs at rest, because they often contain a secret. Versions up to 0.6.0 stored them as plaintext in
- * `url`.
- */
-import type { Database, DatabaseSession, Row } from '../../platform/database/database.ts';
-import type { FieldCipher } from '../../platform/database/field-cipher.ts';
+/** Encrypts the URLs of webhooks. */
+import type { Database, DatabaseSession } from '../../platform/database/database.ts';
 import { readBytes, readText } from '../../platform/database/rows.ts';
 import { BATCH, encryptRows, type EncryptionOutcome } from './encrypt-rows.ts';
 import { SCHEMA } from '../backend/webhooks/webhook-schema.ts';
+import type { KeyWrap } from '../accounts/identity/ports.ts';
+import { createWebhookCipher, toEncryptedUrlColumns } from '../backend/webhooks/url-encryption.ts';
 
-type CreateCipher = (wrappedKey: Uint8Array) => FieldCipher;
-
-/** Each webhook has its own key, so the context needs no ID. */
-const PLACE = 'url';
 export const PLAINTEXT_URLS: string = `${SCHEMA}.webhooks where encrypted_url is null`;
 
-/** Returns the values of `url` and `encrypted_url`. */
-export function toEncryptedUrlColumns(cipher: FieldCipher, url: string): [string, Buffer] {
-  return ['', cipher.seal(PLACE, url)];
-}
-
-export function readUrl(cipher: FieldCipher, row: Row): string {
-  if (row['encrypted_url'] === null) return readText(row, 'url');
-  return String(cipher.open(PLACE, readBytes(row, 'encrypted_url')));
-}
-
 /** Encrypts the URLs that were stored as plaintext, and then rewrites the table. Safe to repeat on any node. */
-export function encryptStoredUrls(
+export function encryptWebhookUrls(
   database: Database,
-  createCipher: CreateCipher,
+  keyWrap: KeyWrap,
   signal: AbortSignal,
 ): Promise<EncryptionOutcome> {
   const job = {
@@ -35,15 +19,15 @@ export function encryptStoredUrls(
     tables: [`${SCHEMA}.webhooks`],
     rewriteName: 'rewrite-encrypted-webhook-urls',
   };
-  return encryptRows(database, createCipher, job, signal);
+  return encryptRows(database, keyWrap, job, signal);
 }
 
-async function encryptBatch(session: DatabaseSession, createCipher: CreateCipher): Promise<number> {
+async function encryptBatch(session: DatabaseSession, keyWrap: KeyWrap): Promise<number> {
   const rows = await session.run(
     `select webhook_id, url, body_key from ${PLAINTEXT_URLS} limit ${BATCH} for update skip locked`,
   );
   for (const row of rows) {
-    const cipher = createCipher(readBytes(row, 'body_key'));
+    const cipher = createWebhookCipher(keyWrap, readBytes(row, 'body_key'));
     // Earlier versions named the URL's host in this error.
     await session.run(
       `update ${SCHEMA}.webhooks set url = $2, encrypted_url = $3,

@@ -26,6 +26,7 @@ import { BackupRunner } from '../system/backup/backup-runner.ts';
 import { MediaClient, sha256 } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { ExternalPostgres, query } from './external-postgres.ts';
+import { readUsedStores } from '../../services/recovery/ownership/used-stores.ts';
 
 const PLAIN = { mimeType: 'application/octet-stream' };
 const NO_ACCOUNTS = /does not contain this installation's accounts/;
@@ -154,7 +155,9 @@ describe('stale stores', () => {
     await checkAtStartup();
     await query(url, "create table identity_keys as select now() + '1 hour' as created_at");
     assert.deepEqual(
-      await withDatabase({ url }, (database) => findUncopiedDatabase(database, config)),
+      await withDatabase({ url }, (database) =>
+        findUncopiedDatabase(database, config, readUsedStores(config.dataDir)),
+      ),
       [],
     );
   });

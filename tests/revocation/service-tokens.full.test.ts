@@ -21,7 +21,7 @@ import { UNCHANGED_BUILT_IN } from '../../services/accounts/applications/applica
 import type { Application } from '../../services/accounts/applications/contract.ts';
 import type { AuditEvent } from '../../services/accounts/audit/contract.ts';
 import { Administration } from '../../services/accounts/identity/users/administration.ts';
-import { attributeTokens } from '../../services/accounts/identity/service-tokens/token-creators.ts';
+import { attributeTokens } from '../../services/upgrades/token-creators.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
 import type { AccountLog } from '../../services/backend/server-api/backend-preload.ts';
 import { findWebhookCreator } from '../../services/backend/webhooks/webhook-creators.ts';

@@ -471,8 +471,4 @@ export const ACCOUNT_CLEANUP_JOB: JobKind = {
   formerWarning: 'account cleanup failed',
   table: 'sessions',
 };
-export const ACCOUNT_MIGRATION_JOB: JobKind = {
-  name: 'migrating existing accounts',
-  table: 'users',
-};
 export const INVITATION_JOB: JobKind = { name: 'emailing invitations', table: 'signup_codes' };

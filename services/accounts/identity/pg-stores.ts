@@ -31,12 +31,6 @@ import { PgSetup } from './users/pg-setup.ts';
 import { PgSignupRequests } from './sign-in/pg-signup-requests.ts';
 import { PgVaults } from './keys/pg-vaults.ts';
 import { NameEncryption } from './users/name-encryption.ts';
-import {
-  NAMES,
-  PUSH_TOKENS,
-  encryptRows,
-  type EncryptionOutcome,
-} from '../../upgrades/encrypt-rows.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';
 
 type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {
@@ -120,16 +114,6 @@ export class PgStores {
   /** Starts encrypting names on write. */
   beginNameEncryption(): Promise<void> {
     return this.#encryption.enable();
-  }
-
-  /** Encrypts existing names. Safe to repeat and to run on several nodes. */
-  encryptNames(signal: AbortSignal): Promise<EncryptionOutcome> {
-    return encryptRows(this.database, this.#encryption.sealer, NAMES, signal);
-  }
-
-  /** Encrypts existing push tokens. Idempotent. */
-  encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
-    return encryptRows(this.database, this.#encryption.sealer, PUSH_TOKENS, signal);
   }
 
   async stop(): Promise<void> {

@@ -94,10 +94,6 @@ export const WEBHOOK_JOB: JobKind = {
   name: 'sending webhook events',
   table: 'parley_webhooks.webhooks',
 };
-export const URL_ENCRYPTION_JOB: JobKind = {
-  name: 'encrypting webhook URLs',
-  table: 'parley_webhooks.webhooks',
-};
 export const DELIVERY_JOB: JobKind = {
   name: 'webhook delivery',
   table: 'parley_webhooks.deliveries',

@@ -2,7 +2,7 @@
 import type { ServiceDescriptor } from '../../../platform/service/descriptor.ts';
 import { durable } from '../../../platform/service/tables.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
-import { WEBHOOK_JOB, DELIVERY_JOB, URL_ENCRYPTION_JOB } from './contract.ts';
+import { WEBHOOK_JOB, DELIVERY_JOB } from './contract.ts';
 
 export const WEBHOOKS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
@@ -18,7 +18,7 @@ export const WEBHOOKS = {
       'retained',
     ),
   },
-  jobs: [WEBHOOK_JOB, DELIVERY_JOB, URL_ENCRYPTION_JOB],
+  jobs: [WEBHOOK_JOB, DELIVERY_JOB],
   pool: { poolMax: 3 },
   gatewayCalls: [],
   adminCalls: [

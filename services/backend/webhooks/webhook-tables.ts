@@ -20,10 +20,9 @@ import {
   readUserId,
   toUuid,
 } from '../../../platform/database/rows.ts';
-import type { EncryptionOutcome } from '../../upgrades/encrypt-rows.ts';
 import { toOptionalUuid } from '../../accounts/identity/invitations/pg-invite-queue.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
-import { FieldCipher } from '../../../platform/database/field-cipher.ts';
+import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type {
   AttemptResult,
   DeliveryState,
@@ -36,7 +35,7 @@ import type {
 } from './contract.ts';
 import { getContentSequence } from '../events/event-redaction.ts';
 import { DeliveryRedactor, listUserUuids } from './delivery-redactor.ts';
-import { encryptStoredUrls, readUrl, toEncryptedUrlColumns } from '../../upgrades/webhook-urls.ts';
+import { createWebhookCipher, readUrl, toEncryptedUrlColumns } from './url-encryption.ts';
 import { buildBody } from './webhook-client.ts';
 import { CREATOR_COLUMNS, SUSPENSION_REASON } from './webhook-creators.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
@@ -165,10 +164,6 @@ export class WebhookTables implements WebhookLedger {
       await session.run('select pg_advisory_xact_lock($1, $2)', [INSERT_LOCK, application ?? -1]);
       return (await session.run(text, values)).length > 0;
     });
-  }
-
-  encryptUrls(signal: AbortSignal): Promise<EncryptionOutcome> {
-    return encryptStoredUrls(this.#database, (key) => this.#createCipher(key), signal);
   }
 
   async markApplicationRemoved(application: ApplicationId): Promise<void> {
@@ -454,9 +449,7 @@ export class WebhookTables implements WebhookLedger {
   }
 
   #createCipher(wrappedKey: Uint8Array): FieldCipher {
-    const cipher = new FieldCipher();
-    cipher.setSecret(this.#keyWrap.unwrap(wrappedKey));
-    return cipher;
+    return createWebhookCipher(this.#keyWrap, wrappedKey);
   }
 
   #wrap(bytes: Uint8Array): Buffer {

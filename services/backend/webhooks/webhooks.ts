@@ -7,7 +7,6 @@ import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
-import { Job } from '../../../platform/jobs/job.ts';
 import type { Topics } from '../events/topics.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import type { TokenStores } from '../../accounts/identity/service-tokens/token-creators.ts';
@@ -16,8 +15,7 @@ import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import { ApplicationFanout } from './application-fanout.ts';
 import { ApplicationSenders } from './application-senders.ts';
 import { ContentCheck } from './content-check.ts';
-import { URL_ENCRYPTION_JOB, type Webhook } from './contract.ts';
-import { PLAINTEXT_URLS } from '../../upgrades/webhook-urls.ts';
+import { type Webhook } from './contract.ts';
 import { describeWebhook, WebhookAdminService } from './webhook-admin.ts';
 import { WebhookClient } from './webhook-client.ts';
 import { findWebhookCreator } from './webhook-creators.ts';
@@ -43,8 +41,6 @@ export class Webhooks {
   readonly #publicFetch: PublicFetch;
   readonly #service: WebhookAdminService;
   readonly #worker: WebhookWorker;
-  readonly #encryption: Job;
-  readonly #stopping = new AbortController();
   readonly #prepare: () => Promise<void>;
 
   constructor(options: WebhooksOptions) {
@@ -55,7 +51,6 @@ export class Webhooks {
     this.#tables = new WebhookTables(database, keyWrap, (webhook) =>
       findWebhookCreator(options.accounts.requireOpen(), webhook),
     );
-    this.#encryption = this.#createEncryptionJob(options);
     this.#prepare = options.prepare;
     this.#applications = options.applications;
     // The senders limit their own requests. A limit per host would let stalled webhooks block others on the same host.
@@ -94,12 +89,10 @@ export class Webhooks {
 
   start(): void {
     this.#worker.start();
-    this.#encryption.start();
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort();
-    const ended = Promise.all([this.#worker.stop(), this.#encryption.stop()]);
+    const ended = this.#worker.stop();
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     // In-flight requests fail now, and their events are redelivered later.
     this.#publicFetch.stop();
@@ -166,23 +159,6 @@ export class Webhooks {
   async open(): Promise<WebhookAdminService> {
     await this.#prepare();
     return this.#service;
-  }
-
-  /** The first turn also finishes a rewrite of the table that a crash interrupted. */
-  #createEncryptionJob({ probe, timers, log }: WebhooksOptions): Job {
-    const whenPlaintext = probe.whenExists(PLAINTEXT_URLS);
-    return new Job({
-      ...{ ...URL_ENCRYPTION_JOB, timers, log },
-      run: async () => {
-        await this.#prepare();
-        const outcome = await this.#tables.encryptUrls(this.#stopping.signal);
-        if (outcome === 'traces')
-          log.warn(
-            `webhook URLs are now encrypted; to remove the old values from free space, run \`vacuum full ${SCHEMA}.webhooks\` in the accounts database`,
-          );
-        return whenPlaintext;
-      },
-    });
   }
 
   /** Returns undefined for an empty name. */

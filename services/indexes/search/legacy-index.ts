@@ -6,6 +6,7 @@ import { foldText } from '../../../core/portable/search/name-search.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
 import {
+  compareNewestFirst,
   toPartMatches,
   IN_SCOPE,
   LAST_TIME_MS,
@@ -13,6 +14,7 @@ import {
   toScopeValues,
 } from './search-scope.ts';
 import { SCHEMA } from './search-schema.ts';
+import type { SearchTables } from './search-tables.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
 /** The word-splitting rules from 0.2.0. Do not update them when core/portable/search/search-normalization.ts changes. */
@@ -31,9 +33,10 @@ const SHORT_STEM_UNITS_MAX = 5;
 
 export class LegacyIndex {
   readonly #database: Database;
-  readonly #hashes: Pick<TokenHashes, 'hash'>;
+  readonly #hashes: Pick<TokenHashes, 'hash' | 'hashQuery'>;
+  #isBackfilled = false;
 
-  constructor(database: Database, hashes: Pick<TokenHashes, 'hash'>) {
+  constructor(database: Database, hashes: Pick<TokenHashes, 'hash' | 'hashQuery'>) {
     this.#database = database;
     this.#hashes = hashes;
   }
@@ -48,8 +51,23 @@ export class LegacyIndex {
     return rows.length > 0;
   }
 
+  /** Returns the candidate parts from this index and the current one, newest first. */
+  async findInBoth(
+    tables: Pick<SearchTables, 'find'>,
+    query: string,
+    labels: readonly string[],
+    scope: SearchScope,
+  ): Promise<readonly PartMatch[]> {
+    this.#isBackfilled ||= !(await this.isNeeded());
+    // Read in this order, so that a block that is backfilled between the two reads is found twice instead of being
+    // missed.
+    const old = this.#isBackfilled ? [] : await this.#find(query, labels, scope);
+    const current = await tables.find(this.#hashes.hashQuery(query, labels), scope);
+    return [...old, ...current].toSorted(compareNewestFirst).slice(0, scope.limit);
+  }
+
   /** Returns the candidate parts that the current index does not cover yet, newest first. */
-  async find(
+  async #find(
     query: string,
     labels: readonly string[],
     scope: SearchScope,

@@ -1,10 +1,10 @@
 /** The default search index, in the accounts database. */
-import { countShards } from '../../../core/shard-count.ts';
+import type { Clock } from '../../../core/clock.ts';
+import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from './contract.ts';
-import { IndexUpgrade } from '../../upgrades/index-upgrade.ts';
 import { IndexWorker, type IndexDependencies } from './index-worker.ts';
 import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
@@ -13,6 +13,22 @@ import { SearchTables } from './search-tables.ts';
 /** The positions of the consumer `search` belong to the legacy index of 0.2.0. */
 const CONSUMER = 'search-filters';
 
+/** The dependencies of services/upgrades/index-upgrade.ts. */
+export interface IndexUpgradeOptions {
+  readonly tables: Pick<SearchTables, 'listBackfills' | 'putBackfill'>;
+  readonly legacy: LegacyIndex;
+  readonly builder: PartBuilder;
+  readonly shards: ShardCount;
+  /** The shards that this worker indexes. */
+  readonly getOwnedShards: () => readonly number[];
+  /** Throttles the backfill after each step, in the same way as the indexer. */
+  readonly throttle: (workedMs: number) => Promise<void>;
+  readonly clock: Clock;
+}
+
+/** `advance` runs one turn of the conversion, and resolves to true if more work is due. */
+export type CreateIndexUpgrade = (options: IndexUpgradeOptions) => { advance(): Promise<boolean> };
+
 export class PostgresIndex implements SearchIndex {
   readonly name = 'PostgreSQL';
   readonly #dependencies: IndexDependencies;
@@ -20,18 +36,17 @@ export class PostgresIndex implements SearchIndex {
   readonly #legacy: LegacyIndex;
   readonly #positions: SharedPositions;
   readonly #builder: PartBuilder;
-  readonly #upgrade: IndexUpgrade;
+  readonly #upgrade: ReturnType<CreateIndexUpgrade>;
   #worker: IndexWorker | undefined;
 
-  constructor(dependencies: IndexDependencies) {
+  constructor(dependencies: IndexDependencies, createUpgrade: CreateIndexUpgrade) {
     const { database, broker, hashes, shards } = dependencies;
     this.#dependencies = dependencies;
     this.#tables = new SearchTables(database);
     this.#legacy = new LegacyIndex(database, hashes);
     this.#positions = dependencies.createPositions(CONSUMER);
     this.#builder = new PartBuilder(broker.journal, hashes);
-    this.#upgrade = new IndexUpgrade({
-      hashes,
+    this.#upgrade = createUpgrade({
       shards,
       builder: this.#builder,
       tables: this.#tables,
@@ -63,7 +78,7 @@ export class PostgresIndex implements SearchIndex {
   }
 
   find(wanted: IndexQuery): Promise<readonly PartMatch[]> {
-    return this.#upgrade.find(wanted.query, wanted.labels, wanted);
+    return this.#legacy.findInBoth(this.#tables, wanted.query, wanted.labels, wanted);
   }
 
   getCoverage(): Promise<IndexCoverage> {

@@ -12,7 +12,7 @@ import { IndexSwitch } from './index-switch.ts';
 import type { IndexDependencies } from './index-worker.ts';
 import { OpenSearchIndex } from './opensearch/opensearch-index.ts';
 import { parseSearchUrl } from '../../../platform/outbound/search-url.ts';
-import { PostgresIndex } from './postgres-index.ts';
+import { PostgresIndex, type CreateIndexUpgrade } from './postgres-index.ts';
 import { TailFinder } from './tail-finder.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { readMachineResources } from '../../../platform/system/machine-resources.ts';
@@ -22,6 +22,7 @@ import type { BrokerClient } from '../../../platform/broker-client/broker-client
 interface SearchOptions extends ServiceOptions {
   /** Returns the number of rows that this node's store has appended. */
   readonly getRowCount: () => Promise<number>;
+  readonly createIndexUpgrade: CreateIndexUpgrade;
 }
 
 export class Search implements SearchPort {
@@ -71,7 +72,7 @@ export class Search implements SearchPort {
     const [external, previous] = [config.searchUrl, config.searchPreviousUrl].map((url) =>
       url.isEmpty() ? undefined : new OpenSearchIndex(parseSearchUrl(url.reveal()), dependencies),
     );
-    const postgres = new PostgresIndex(dependencies);
+    const postgres = new PostgresIndex(dependencies, options.createIndexUpgrade);
     this.#external = external;
     this.#index = external ?? postgres;
     const others = [previous ?? [], postgres]

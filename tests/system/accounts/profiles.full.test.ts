@@ -10,6 +10,7 @@ import { newUserId } from '../../../services/accounts/identity/new-ids.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
+import { encryptAccountNames } from '../../../services/upgrades/account-rows.ts';
 
 /** Recreates the words that the schema migration derives from the names of version 0.1.0. */
 const INSERT_OLD_WORDS = USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into'));
@@ -334,7 +335,7 @@ describe('profiles on PostgreSQL', () => {
       [1, 0, 0],
     );
     await stores.beginNameEncryption();
-    await stores.encryptNames(new AbortController().signal);
+    await encryptAccountNames(stores, new AbortController().signal);
     assert.deepEqual(
       [await find('小明'), await find('oneill'), await find('lukasz 1200')],
       [1, 1, 1],

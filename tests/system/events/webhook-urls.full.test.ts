@@ -9,6 +9,7 @@ import { newId } from '../../../core/ids.ts';
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { WebhookTables } from '../../../services/backend/webhooks/webhook-tables.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
+import { encryptWebhookUrls } from '../../../services/upgrades/webhook-urls.ts';
 
 const URL = 'https://quetzal.example/fjord';
 const { signal } = new AbortController();
@@ -25,6 +26,7 @@ describe('webhook URLs in PostgreSQL', () => {
     const sql = (text: string) => fixture.bench.query(target, text);
     return {
       ...{ tables, sql },
+      encryptUrls: () => encryptWebhookUrls(stores.database, wrap, signal),
       async add(application?: number): Promise<string> {
         const id = newId('whk', Date.now());
         const webhook = { id, url: URL, topics: ['message-events'], createTimeMs: 1, application };
@@ -42,20 +44,20 @@ describe('webhook URLs in PostgreSQL', () => {
   }
 
   it('from 0.6.0 stay readable, and leave no trace after their conversion', async () => {
-    const { tables, sql, add, listUrls, isInFiles } = await createDeployment();
+    const { tables, sql, encryptUrls, add, listUrls, isInFiles } = await createDeployment();
     // More than one batch.
     for (let i = 0; i < 100; i++) await add(1);
     await tables.pause(await add(), 1, 'last response: quetzal.example is in a private network');
     await sql(`update parley_webhooks.webhooks set url = '${URL}', encrypted_url = null`);
     assert.deepEqual([...new Set(await listUrls())], [URL]);
     assert.equal(await isInFiles(), true);
-    assert.equal(await tables.encryptUrls(signal), 'sealed');
+    assert.equal(await encryptUrls(), 'sealed');
     assert.equal(await isInFiles(), false);
     assert.deepEqual(
       await listUrls(),
       Array.from({ length: 101 }, () => URL),
     );
-    assert.equal(await tables.encryptUrls(signal), 'nothing');
+    assert.equal(await encryptUrls(), 'nothing');
   });
 
   it('are never written as plaintext', async () => {

@@ -29,6 +29,7 @@ import { acceptLosses, recordLoss } from '../../../services/recovery/inventory/l
 import { HoldManager } from '../../../services/accounts/privacy/hold-manager.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
 import { sha256 } from '../../harness/users/media-client.ts';
+import { encryptFileNames } from '../../../services/upgrades/file-names.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -62,8 +63,7 @@ describe('unreferenced files (R033)', () => {
     nowMs = Date.now();
     ana = (await fixture.signUp('ana')).user.userId;
     const key = new Uint8Array(32);
-    await database.query({ name: 'unmark', text: 'delete from backfills' }, []);
-    names = new NameEncryption(database, key);
+    names = new NameEncryption(key);
     tables = new MediaTables(database, names);
     const parts = {
       tables,
@@ -385,7 +385,7 @@ describe('unreferenced files (R033)', () => {
     assert.equal((await media.showMedia(old, [])).name, 'diagnosis.pdf');
     const fresh = await upload('salaries ü.xlsx');
     assert.doesNotMatch(await stored(), /salaries/);
-    assert.equal(await names.backfill(signal), false);
+    assert.equal(await encryptFileNames(database, names, signal), 'sealed');
     assert.doesNotMatch(await stored(), /diagnosis/);
     assert.equal((await media.showMedia(old, [])).name, 'diagnosis.pdf');
     assert.equal((await media.showMedia(fresh, [])).name, 'salaries ü.xlsx');

@@ -14,8 +14,11 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitForSuccess } from '../../../core/testing/wait-for.ts';
 import { AUDIT_JOB } from '../../../services/accounts/audit/contract.ts';
-import { ACCOUNT_MIGRATION_JOB } from '../../../services/accounts/identity/contract.ts';
-import { GROUP_DM_JOB } from '../../../services/import-export/contract.ts';
+import {
+  ACCOUNT_MIGRATION_JOB,
+  FILE_NAMES_JOB,
+  GROUP_DM_JOB,
+} from '../../../services/upgrades/contract.ts';
 import { INDEX_SWITCH_JOB } from '../../../services/indexes/search/contract.ts';
 import { BACKUP_JOB } from '../../../services/recovery/backup/contract.ts';
 import { DECLARATIONS } from '../../../services/service-list.ts';
@@ -83,6 +86,7 @@ describe('parley doctor', () => {
         password: 'an incorrect password',
       }),
     [ACCOUNT_MIGRATION_JOB.name]: repeatBackfills,
+    [FILE_NAMES_JOB.name]: repeatBackfills,
     [GROUP_DM_JOB.name]: repeatBackfills,
     [INDEX_SWITCH_JOB.name]: () => restart({ PARLEY_SEARCH_PREVIOUS_URL: `http://${address}` }),
   };

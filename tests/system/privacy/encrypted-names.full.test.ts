@@ -10,6 +10,7 @@ import type { Identity } from '../../../services/accounts/identity/identity.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
 import { toCaller } from '../accounts/identity-fixture.ts';
 import { captureRejection, assertRejected } from '../accounts/rejection.ts';
+import { encryptAccountNames } from '../../../services/upgrades/account-rows.ts';
 
 /** The names used by the two users below. They must not appear in PostgreSQL in any letter case or encoding. */
 const SECRETS = ['marisol', 'quetzal', 'fjordtelefon', 'vandaag vrij'];
@@ -110,10 +111,10 @@ describe('names in PostgreSQL', () => {
     await old.stores.beginNameEncryption();
     await isWhole(old, ann, bob);
     // A node that still assumes the old format discovers the new one on its first write.
-    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'sealed');
+    assert.equal(await encryptAccountNames(old.stores, new AbortController().signal), 'sealed');
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), []);
-    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'nothing');
+    assert.equal(await encryptAccountNames(old.stores, new AbortController().signal), 'nothing');
   });
 
   it('are written in the new form even by a node that has not been notified of the switch', async () => {

@@ -15,6 +15,7 @@ import { PushTables } from '../../../services/push/push-tables.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
 import { toCaller } from '../accounts/identity-fixture.ts';
 import { assertRejected } from '../accounts/rejection.ts';
+import { encryptPushTokens } from '../../../services/upgrades/account-rows.ts';
 
 const OWNERS = 'token-of-the-owners-phone';
 const THIEFS = 'token-of-the-thiefs-phone';
@@ -29,7 +30,7 @@ describe('push registration', () => {
   const register = (caller: Caller, token: string): Promise<unknown> =>
     fresh.node.identity.updateDevice(caller, caller.deviceId, { push: { provider: 'fcm', token } });
   const encrypt = (): Promise<string> =>
-    fresh.stores.encryptPushTokens(new AbortController().signal);
+    encryptPushTokens(fresh.stores, new AbortController().signal);
 
   async function logIn(device: { readonly deviceId?: string } = {}): Promise<Caller> {
     const request = { username: 'ann', password: PASSWORD, device };

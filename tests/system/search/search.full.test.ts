@@ -216,6 +216,7 @@ describe('the upgrade of the legacy index', () => {
   let target: DatabaseTarget;
   let tables: SearchTables;
   let database: Database;
+  let legacy: LegacyIndex;
   let upgrade: IndexUpgrade;
   let heldShards: number[] = [];
   const rests: number[] = [];
@@ -237,9 +238,9 @@ describe('the upgrade of the legacy index', () => {
     );
     tables = new SearchTables(database);
     await migrate(database, MIGRATIONS, undefined, SCHEMA);
+    legacy = new LegacyIndex(database, hashes);
     upgrade = new IndexUpgrade({
-      ...{ tables, builder, hashes, shards: 16, clock: time },
-      legacy: new LegacyIndex(database, hashes),
+      ...{ tables, legacy, builder, shards: 16, clock: time },
       getOwnedShards: () => heldShards,
       throttle: (workedMs) => {
         rests.push(workedMs);
@@ -258,13 +259,16 @@ describe('the upgrade of the legacy index', () => {
    */
   async function rowsFound(query: string): Promise<number> {
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 3 };
-    let [rows, page] = [0, await upgrade.find(query, [], { ...scope, before: undefined })];
+    let [rows, page] = [
+      0,
+      await legacy.findInBoth(tables, query, [], { ...scope, before: undefined }),
+    ];
     while (page.length > 0) {
       for (const { first, last } of page) rows += last - first + 1;
       // The time of row n is n milliseconds.
       const sequence = page.at(-1)?.first ?? 0;
       const position = { timeMs: sequence, conversation, sequence };
-      page = await upgrade.find(query, [], { ...scope, before: position });
+      page = await legacy.findInBoth(tables, query, [], { ...scope, before: position });
     }
     return rows;
   }
@@ -327,12 +331,15 @@ describe('the upgrade of the legacy index', () => {
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 1 };
     await tables.clear();
     await tables.put({ ...replaceBlock, parts: [...buildParts(1, 10), ...buildParts(11, 12)] });
-    const [newest] = await upgrade.find('maschine', [], { ...scope, before: undefined });
+    const [newest] = await legacy.findInBoth(tables, 'maschine', [], {
+      ...scope,
+      before: undefined,
+    });
     assert.equal(newest?.first, 11);
 
     await tables.put({ ...replaceBlock, parts: buildParts(1, 20) });
     const findBefore = (sequence: number) =>
-      upgrade.find('maschine', [], {
+      legacy.findInBoth(tables, 'maschine', [], {
         ...scope,
         before: { timeMs: sequence, conversation, sequence },
       });

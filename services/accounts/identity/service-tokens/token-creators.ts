@@ -21,12 +21,6 @@ interface Creation {
 const CALL_MS_MAX = 60_000;
 const PAGE = 500;
 
-/** Safe to repeat and to run on several nodes. */
-export async function attributeTokens(stores: TokenStores, signal: AbortSignal): Promise<void> {
-  for (const token of await stores.serviceTokens.listUnattributed())
-    if (!signal.aborted) await attributeToken(stores, token);
-}
-
 /** Stores the token's creator, and returns it. */
 export async function attributeToken(
   stores: TokenStores,

@@ -1,7 +1,7 @@
 /**
  * Names in the database are stored either encrypted at rest or, as in earlier versions, in plain text. A database
  * row signals the switch to all nodes. Existing rows are converted in the
- * background (encrypt-rows.ts), and both forms are readable in the meantime.
+ * background (services/upgrades), and both forms are readable in the meantime.
  */
 import { randomBytes } from 'node:crypto';
 import { wrapError } from '../../../../core/errors.ts';
