@@ -33,8 +33,10 @@ const COMPAT = fileURLToPath(new URL('../../compat', import.meta.url));
 const TAKEN_OVER = /converting a state store from an older version/g;
 const run = promisify(execFile);
 
-const PLAIN_NAMES = `select from users where username is not null or display_name <> ''
-  union all select from devices where name <> '' union all select from user_words`;
+const PLAINTEXT = `select from users where username is not null or display_name <> ''
+  union all select from devices where name <> '' union all select from user_words
+  union all select from devices where push_token <> '' union all select from media where name <> ''
+  union all select from parley_webhooks.webhooks where url <> ''`;
 const LEGACY_INDEX = 'select from parley_search.parts';
 
 async function hasRows(dataDir: string, query: string): Promise<boolean> {
@@ -120,8 +122,8 @@ describe('data from a released version', () => {
             if (!isFirstFormat)
               await runCheckScript('features.mjs', server.url, join(commit, 'features.json'));
             await waitFor(
-              async () => !(await hasRows(server.dataDir, PLAIN_NAMES)),
-              'names to be encrypted',
+              async () => !(await hasRows(server.dataDir, PLAINTEXT)),
+              'names, push tokens and URLs to be encrypted',
             );
             const proxied = { headers: { 'x-forwarded-for': '203.0.113.7' } };
             const meta: unknown = await (await fetch(`${server.url}/v1/meta`, proxied)).json();
