@@ -13,6 +13,7 @@ import type { WorkProbe } from '../database/work-probe.ts';
 import type { Job, JobKind } from '../jobs/job.ts';
 import type { AdminHandlers } from './admin-calls.ts';
 import type { TableDeclaration } from './tables.ts';
+import type { DeclaredTables } from './table-rules.ts';
 
 /** The stored state and background work of a service, or of a component that the node starts itself. */
 export interface Declaration {
@@ -83,6 +84,7 @@ export interface NodeContext {
   readonly probe: WorkProbe;
   /** Returns the running services, each before those that it depends on. */
   readonly listServices: () => readonly Service[];
+  readonly declaredTables: DeclaredTables;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;

@@ -1,6 +1,7 @@
 /** Declares what backups, restores, exports and erasure do with a PostgreSQL table. */
 import type { MergeRule } from '../database/restore-rules.ts';
 import type { OMISSIONS } from './export-omissions.ts';
+import type { TableRules } from './table-rules.ts';
 
 /**
  * - `durable`: cannot be recreated. Backups contain it, and restores bring it back.
@@ -16,7 +17,7 @@ type RestoreRule = StandardRule | (() => Promise<MergeRule>);
 export type ExportRule = 'exported' | keyof typeof OMISSIONS;
 type ErasureRule = 'noUserIds' | 'cascade' | 'erasedByCode' | 'retained';
 
-export interface TableDeclaration {
+export interface TableDeclaration extends TableRules {
   readonly kind: StateKind;
   readonly restore: RestoreRule | 'reset';
   /** An SQL `set` clause, if a restore must update the table instead of emptying it. */

@@ -78,6 +78,7 @@ import { Job } from '../../platform/jobs/job.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
 import type { AdminAccounts } from '../../admin/contract.ts';
 import type { SessionOutageOptions } from '../../services/accounts/identity/sessions/sessions.ts';
+import { TABLES } from '../../services/service-list.ts';
 
 export interface AccountsOptions extends SessionOutageOptions {
   readonly config: Config;
@@ -153,8 +154,7 @@ export async function startAccounts(
   try {
     const target = await openTarget(options, postgres);
     stores = new PgStores({
-      target,
-      standbys,
+      ...{ target, standbys, declaredTables: TABLES },
       poolMax: config.postgresPoolMax,
       keyWrap: options.keyWrap,
       onDisabled: options.onDisabled,
@@ -381,7 +381,12 @@ async function connectAdministration(
   target: DatabaseTarget,
   explained: (error: ParleyError) => ParleyError = (error) => error,
 ): Promise<OpenAdministration> {
-  const stores = new PgStores({ target, poolMax: 1, keyWrap: createKeyWrap(config) });
+  const stores = new PgStores({
+    target,
+    declaredTables: TABLES,
+    poolMax: 1,
+    keyWrap: createKeyWrap(config),
+  });
   const passwords = createPasswordHasher(config, 1);
   const close = async (): Promise<void> => {
     await passwords.stop();
@@ -463,7 +468,7 @@ function createCleanupJob(stores: PgStores, identity: Identity, options: Account
 }
 
 function createWalkJob({ database }: PgStores, { config, clock, log }: AccountsOptions): Job {
-  const walk = createSessionWalk({ database, config, clock });
+  const walk = createSessionWalk({ database, config, clock }, TABLES);
   const timing = { timers: REAL_TIMERS, everyMs: SESSION_WALK_MS, firstWait: MINUTE };
   return new Job({ ...ACCOUNT_CLEANUP_JOB, ...timing, log, run: () => walk.step() });
 }

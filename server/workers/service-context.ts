@@ -15,7 +15,7 @@ import { KAFKA_GROUP } from '../../services/backend/events/contract.ts';
 import { getGroupName } from '../../services/backend/webhooks/webhook-runner.ts';
 import type { IndexUpgradeOptions } from '../../services/indexes/search/postgres-index.ts';
 import { GatewayLiveUsers } from '../../services/push/live-users.ts';
-import type { SERVICES } from '../../services/service-list.ts';
+import { TABLES, type SERVICES } from '../../services/service-list.ts';
 import { IndexUpgrade } from '../../services/upgrades/index-upgrade.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { createImportFork } from './import-jobs.ts';
@@ -36,6 +36,7 @@ export function createServiceContext(options: WorkersOptions, host: ServiceHost<
     services: host.services,
     running: host.running,
     listServices: host.listServices,
+    declaredTables: TABLES,
     // If the node started during an outage, queries fail until the database's owner has been checked.
     target: findRunningDatabase(config, () => accounts.opened !== undefined),
     standbys: accounts.standbys,

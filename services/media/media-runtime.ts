@@ -71,7 +71,7 @@ export class MediaRuntime {
           : (options.applications.get(scope)?.storageBytesMax ?? 0),
       clock: REAL_CLOCK,
     });
-    const tables = new MediaTables(database, names, limits);
+    const tables = new MediaTables(database, names, options.declaredTables, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
     const { scanner, rejectsSamples } = watchScanner(config.mediaScanCommand, log);

@@ -20,6 +20,7 @@ import type { NameEncryption } from './name-encryption.ts';
 import type { Part } from './ports.ts';
 import type { TimePosition } from '../../core/paging/time-pages.ts';
 import type { StorageLimits } from './storage-limits.ts';
+import { buildUnreferenced, type DeclaredTables } from '../../platform/service/table-rules.ts';
 
 export type MediaState = 'uploading' | 'processing' | 'ready' | 'failed' | 'gone';
 
@@ -215,20 +216,6 @@ const SQL = {
     ),
     isReplanned: true,
   },
-  // A profile only keeps a file from being deleted if the profile's owner uploaded it. The lateral subquery keeps the
-  // planner from scanning a table.
-  unnamed: {
-    ...read(
-      'media_unnamed',
-      `select media_id, named_at from unnest($2::uuid[]) id, lateral (select media_id, named_at from media m
-       where media_id = id and not held and state <> 'gone' and (created_at < $1 or named_at is not null)
-         and not exists (select 1 from media_uses u where u.media_id = m.media_id offset 0)
-         and not exists (select 1 from users p
-           where p.picture_media_id = m.media_id and p.user_id = m.uploader_id offset 0)
-         and not exists (select 1 from scheduled_items i where i.media_ids @> array[m.media_id]) offset 0) m`,
-    ),
-    isReplanned: true,
-  },
   gone: {
     ...read(
       'media_gone',
@@ -298,12 +285,28 @@ const SQL = {
   remove: write('media_remove', 'delete from media where media_id = $1'),
 } as const;
 
+/** The lateral subquery keeps the planner from scanning a table. */
+function buildUnusedScan(tables: DeclaredTables): Statement {
+  const text = `select media_id, named_at from unnest($2::uuid[]) id, lateral (select media_id, named_at from media m
+    where media_id = id and not held and state <> 'gone' and (created_at < $1 or named_at is not null)
+      and not exists (select 1 from media_uses u where u.media_id = m.media_id offset 0)
+      and ${buildUnreferenced(tables, 'keepsFile', 'm')} offset 0) m`;
+  return { ...read('media_unnamed', text), isReplanned: true };
+}
+
 export class MediaTables {
   readonly #database: Database;
   readonly #names: NameEncryption;
   readonly #limits: StorageLimits | undefined;
+  readonly #unusedScan: Statement;
 
-  constructor(database: Database, names: NameEncryption, limits?: StorageLimits) {
+  constructor(
+    database: Database,
+    names: NameEncryption,
+    tables: DeclaredTables,
+    limits?: StorageLimits,
+  ) {
+    this.#unusedScan = buildUnusedScan(tables);
     this.#limits = limits;
     this.#database = database;
     this.#names = names;
@@ -536,7 +539,7 @@ export class MediaTables {
   async abandonUnused(uuids: readonly string[], beforeMs: number): Promise<readonly MediaRow[]> {
     if (uuids.length === 0) return [];
     return this.#abandon(
-      await this.#database.query(SQL.unnamed, [new Date(beforeMs), uuids]),
+      await this.#database.query(this.#unusedScan, [new Date(beforeMs), uuids]),
       false,
     );
   }

@@ -3,18 +3,20 @@ import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { derived, durable, temporary } from '../../platform/service/tables.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';
 import { PUSH_JOB } from './contract.ts';
+import { CHANGE_ERASURE, NOTICE_ERASURE, ROUND_ERASURE } from './erasure.ts';
 
 export const PUSH = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
     push_keys: durable('keepNewest', 'credentials', 'noUserIds'),
-    'parley_push.unread': derived('erasedByCode'),
-    'parley_push.changes': derived('erasedByCode'),
-    'parley_push.counted': derived('erasedByCode'),
+    // Erasure locks the rows in this order. Workers move data from the first two tables to the others.
+    'parley_push.rounds': { ...temporary('erasedByCode'), onErasure: ROUND_ERASURE },
+    'parley_push.changes': { ...derived('erasedByCode'), onErasure: CHANGE_ERASURE },
+    'parley_push.deliveries': { ...temporary('erasedByCode'), onErasure: { deleteBy: 'user_id' } },
+    'parley_push.notices': { ...temporary('erasedByCode'), onErasure: NOTICE_ERASURE },
+    'parley_push.unread': { ...derived('erasedByCode'), onErasure: { deleteBy: 'user_id' } },
+    'parley_push.counted': { ...derived('erasedByCode'), onErasure: { deleteBy: 'user_id' } },
     'parley_push.store': derived('noUserIds'),
-    'parley_push.rounds': temporary('erasedByCode'),
-    'parley_push.deliveries': temporary('erasedByCode'),
-    'parley_push.notices': temporary('erasedByCode'),
   },
   jobs: [PUSH_JOB],
   pool: { poolMax: 3 },

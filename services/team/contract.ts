@@ -34,8 +34,3 @@ export const DEFAULT_CHANNELS_JOB: JobKind = { name: 'joining default channels',
 export const ADMIN_NOTICES_JOB: JobKind = { name: 'notifying admins', table: 'reports' };
 export const CALL_PRUNING_JOB: JobKind = { name: 'deleting expired calls', table: 'calls' };
 export const USAGE_JOB: JobKind = { name: 'saving the usage history', table: 'usage_samples' };
-export const SCHEDULE_JOB: JobKind = {
-  name: 'sending scheduled messages',
-  formerWarning: 'a scheduled item will be retried',
-  table: 'scheduled_items',
-};

@@ -1,11 +1,6 @@
 /** The team features that share one pool. */
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
-import {
-  ADMIN_NOTICES_JOB,
-  CALL_PRUNING_JOB,
-  DEFAULT_CHANNELS_JOB,
-  SCHEDULE_JOB,
-} from './contract.ts';
+import { ADMIN_NOTICES_JOB, CALL_PRUNING_JOB, DEFAULT_CHANNELS_JOB } from './contract.ts';
 import { USER_GROUPS_JOB } from './user-groups/contract.ts';
 import { ADMIN_NOTICE_TABLES } from './admin-notices/tables.ts';
 import { CALL_TABLES } from './calls/tables.ts';
@@ -16,6 +11,7 @@ import { SCHEDULE_TABLES } from './scheduling/tables.ts';
 import { SPAM_TABLES } from './spam/tables.ts';
 import { USER_DATA_TABLES } from './user-data/tables.ts';
 import { USER_GROUP_TABLES } from './user-groups/tables.ts';
+import { SCHEDULE_JOB } from './scheduling/contract.ts';
 
 export const TEAM = {
   schema: undefined,

@@ -13,7 +13,7 @@ import {
 import { INDEX_SWITCH_JOB } from '../../services/indexes/search/contract.ts';
 import { COLLECTION_JOB, PROCESSING_JOB } from '../../services/media/contract.ts';
 import { PUSH_JOB } from '../../services/push/contract.ts';
-import { SCHEDULE_JOB } from '../../services/team/contract.ts';
+import { SCHEDULE_JOB } from '../../services/team/scheduling/contract.ts';
 
 describe('a failing background job', () => {
   for (const [kind, warning] of [

@@ -15,6 +15,7 @@ import {
   BackendPreload,
 } from '../../services/backend/server-api/backend-preload.ts';
 import { useFreshIdentity } from '../system/accounts/identity-setup.ts';
+import { TABLES } from '../../services/service-list.ts';
 
 const WAIT = { reason: 'BACKEND_UNAVAILABLE' };
 const fail = () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'down'));
@@ -46,6 +47,7 @@ describe('a backend that moves to another node during a database outage', () => 
     };
     const stores = new PgStores({
       database,
+      declaredTables: TABLES,
       keyWrap: createSecretWrap(new Uint8Array(32).fill(7)),
       onDisabled: (userIds) => new BackendPreload(options).markDisabled(userIds),
     });

@@ -32,10 +32,12 @@ import { PgSignupRequests } from './sign-in/pg-signup-requests.ts';
 import { PgVaults } from './keys/pg-vaults.ts';
 import { NameEncryption } from './users/name-encryption.ts';
 import { MIGRATIONS } from '../../../platform/database/shared-schema.ts';
+import type { DeclaredTables } from '../../../platform/service/table-rules.ts';
 
 type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {
   /** Unwraps the key that encrypts names at rest. */
   readonly keyWrap: KeyWrap;
+  readonly declaredTables: DeclaredTables;
   readonly lastSeenStepMs?: number;
   readonly onDisabled?: OnDisabled | undefined;
 };
@@ -96,10 +98,10 @@ export class PgStores {
     this.vaults = new PgVaults(database);
     this.audit = new PgAuditStore(database, sealer);
     this.signIn = new PgSignIn(database, sealer);
-    this.providerLinks = new PgProviderLinks(database, sealer);
+    this.providerLinks = new PgProviderLinks(database, sealer, options.declaredTables);
     this.signupRequests = new PgSignupRequests(database, sealing);
     this.setup = new PgSetup(database, sealing, options.onDisabled);
-    this.erasures = new PgErasures(database, sealing, MIGRATIONS, options.onDisabled);
+    this.erasures = new PgErasures(database, sealing, options.declaredTables, options.onDisabled);
     this.holds = new PgHolds(database, sealer);
     this.keyedRequests = new PgKeyedRequests(database, sealer);
     this.factors = new PgFactors(database, sealer);

@@ -63,11 +63,12 @@ export const IDENTITY_TABLES = {
     'cascade',
   ),
   user_words: durable('keepNewest', 'recreated', 'cascade'),
-  users: durable(
-    async () => (await import('./users/restore.ts')).USERS_RULE,
-    'exported',
-    'retained',
-  ),
+  users: {
+    ...durable(async () => (await import('./users/restore.ts')).USERS_RULE, 'exported', 'retained'),
+    // A profile keeps a file only if the profile's owner uploaded it.
+    keepsFile: (file: string) => `select 1 from users p
+      where p.picture_media_id = ${file}.media_id and p.user_id = ${file}.uploader_id offset 0`,
+  },
   vault_entries: durable(
     async () => (await import('./keys/restore.ts')).VAULT_ENTRIES_RULE,
     'encryption',

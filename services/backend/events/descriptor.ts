@@ -3,6 +3,7 @@ import type { ServiceDescriptor } from '../../../platform/service/descriptor.ts'
 import { durable, temporary } from '../../../platform/service/tables.ts';
 import { MIGRATIONS, SCHEMA } from './event-tables.ts';
 import { LAG_JOB, STATUS_JOB } from './contract.ts';
+import { RECORDED_ERASURE } from './erasure.ts';
 
 export const EVENTS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
@@ -13,12 +14,18 @@ export const EVENTS = {
       'noUserIds',
     ),
     'parley_events.event_losses': durable('keepNewest', 'integrations', 'noUserIds'),
-    'parley_events.recorded': durable(
-      async () => (await import('./restore.ts')).RECORDED_RULE,
-      'integrations',
-      'erasedByCode',
-    ),
-    'parley_events.statuses': durable('keepNewest', 'integrations', 'erasedByCode'),
+    'parley_events.statuses': {
+      ...durable('keepNewest', 'integrations', 'erasedByCode'),
+      onErasure: { deleteBy: 'user_id' },
+    },
+    'parley_events.recorded': {
+      ...durable(
+        async () => (await import('./restore.ts')).RECORDED_RULE,
+        'integrations',
+        'erasedByCode',
+      ),
+      onErasure: RECORDED_ERASURE,
+    },
     'parley_events.streams': temporary('noUserIds'),
   },
   jobs: [STATUS_JOB, LAG_JOB],

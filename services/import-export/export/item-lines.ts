@@ -4,11 +4,13 @@ import { readUserId } from '../../../platform/database/rows.ts';
 import { formatLine, toExportedContent, type ExportReferences } from './conversation-lines.ts';
 import { callWorkspace, type WorkspacePort } from '../workspace-port.ts';
 import { resolveCaller } from '../../../api/methods/caller.ts';
+import { buildHasScheduledItems } from '../../team/scheduling/schedule-table.ts';
+import { buildHasUserData } from '../../team/user-data/user-data-table.ts';
 
 const LIST_USERS: Statement = {
   name: 'export_users',
-  text: `select user_id, exists (select from user_data d where d.user_id = u.user_id)
-      or exists (select from scheduled_items i where i.user_id = u.user_id) as has_items
+  text: `select user_id, ${buildHasUserData('u.user_id')}
+      or ${buildHasScheduledItems('u.user_id')} as has_items
     from users u where kind = 'person' and external_key is null and ($1::uuid is null or user_id > $1)
     order by user_id limit 500`,
   isRead: true,

@@ -14,7 +14,7 @@ export const PROJECTIONS = {
       "complete_at = null, holder = null, held_until = '-infinity'",
     ),
     'parley_tables.projection_shards': { ...derived('noUserIds'), hasShardRows: true },
-    'parley_tables.names': derived('retained'),
+    'parley_tables.names': { ...derived('retained'), onErasure: { deleteBy: 'user_id' } },
     'parley_tables.conversations_N': derived('retained'),
     'parley_tables.members_N': derived('retained'),
     'parley_tables.messages_N': derived('retained'),

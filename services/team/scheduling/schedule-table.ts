@@ -109,6 +109,9 @@ const PRUNE = `delete from scheduled_items where user_id = $1 and item_id in (se
 /** Returns a row if the user has no such item, and pruning may have removed it. */
 export const MAY_BE_PRUNED: string = `select from scheduled_items where user_id = $1
   having count(*) filter (where not (${IS_OPEN})) >= ${ITEMS_MAX} and not bool_or(item_id = $2)`;
+/** Returns the SQL condition that the user has any items, including finished ones. */
+export const buildHasScheduledItems = (user: string): string =>
+  `exists (select from scheduled_items i where i.user_id = ${user})`;
 const QUEUE: QueueTable = {
   table: 'scheduled_items',
   key: ['user_id', 'lane', 'item_id'],

@@ -5,10 +5,11 @@ import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { QueueJob } from '../../../platform/jobs/queue-job.ts';
-import { SCHEDULE_JOB, type SendHint } from '../contract.ts';
+import type { SendHint } from '../contract.ts';
 import { isTemporary, type SenderDependencies, sendItem } from './item-sender.ts';
 import { type Claim, IS_DUE, LEASE_MS, type ScheduleTable } from './schedule-table.ts';
 import { IS_KEPT } from './item-states.ts';
+import { SCHEDULE_JOB } from './contract.ts';
 
 export interface WorkerDependencies extends SenderDependencies {
   readonly probe: WorkProbe;

@@ -1,10 +1,14 @@
 /** Declares the table of scheduled messages and reminders. */
 import { durable } from '../../../platform/service/tables.ts';
+import { SCHEDULE_REFERENCES } from './references.ts';
 
 export const SCHEDULE_TABLES = {
-  scheduled_items: durable(
-    async () => (await import('./restore.ts')).SCHEDULED_ITEMS_RULE,
-    'exported',
-    'cascade',
-  ),
+  scheduled_items: {
+    ...durable(
+      async () => (await import('./restore.ts')).SCHEDULED_ITEMS_RULE,
+      'exported',
+      'cascade',
+    ),
+    ...SCHEDULE_REFERENCES,
+  },
 };

@@ -19,6 +19,9 @@ const PAGE_RECORDS_MAX = 500;
 const PAGE_BYTES = 128 * 1024;
 export const TOMBSTONES_MAX = 200;
 
+/** Returns the SQL condition that the user has any records, including tombstones. */
+export const buildHasUserData = (user: string): string =>
+  `exists (select from user_data d where d.user_id = ${user})`;
 /** Serializes a user's writes, so that revisions become visible in order and no write follows an erasure. */
 const LOCK = `select 1 from users where user_id = $1 and kind <> 'deleted' for no key update`;
 const INSPECT = `select count(*) as count, coalesce(max(revision) filter (where key_hash = $3), 0) as revision

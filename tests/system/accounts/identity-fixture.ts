@@ -30,6 +30,7 @@ import { createSessionWalk } from '../../../services/accounts/identity/sessions/
 import type { Mailer } from '../../../services/accounts/identity/sign-in/email.ts';
 import type { ProviderUser } from '../../../services/accounts/identity/sign-in/sso/provider.ts';
 import type { SessionOutageOptions } from '../../../services/accounts/identity/sessions/sessions.ts';
+import { TABLES } from '../../../services/service-list.ts';
 
 export type IdentitySlice = ReturnType<typeof identitySlice>;
 
@@ -130,7 +131,12 @@ export class IdentityFixture {
     settings: Partial<IdentitySlice> = {},
     secret: Uint8Array = new Uint8Array(32).fill(7),
   ): Promise<Node> {
-    const stores = new PgStores({ target, poolMax: 4, keyWrap: createSecretWrap(secret) });
+    const stores = new PgStores({
+      target,
+      declaredTables: TABLES,
+      poolMax: 4,
+      keyWrap: createSecretWrap(secret),
+    });
     this.#open.push(stores);
     await stores.start();
     return this.createNodeOnPool(stores, settings, secret);
@@ -181,5 +187,5 @@ export function toCaller(tokens: Tokens): Caller {
 
 /** Handles only the first page of sessions. */
 export async function pruneSessions({ stores: { database }, clock }: Node): Promise<void> {
-  await createSessionWalk({ database, clock, config: defaultConfig() }).step();
+  await createSessionWalk({ database, clock, config: defaultConfig() }, TABLES).step();
 }

@@ -15,6 +15,7 @@ import { createExpiryWalk } from '../../../services/push/expired-sessions.ts';
 import { PushTables } from '../../../services/push/push-tables.ts';
 import { buildAccountSeed } from '../../cluster/seed-accounts.ts';
 import { useFreshIdentity } from './identity-setup.ts';
+import { TABLES } from '../../../services/service-list.ts';
 
 const COUNTS = { day: 1_250, recent: 250 };
 
@@ -39,7 +40,7 @@ describe('a walk over 2,500 accounts', () => {
       select gen_random_uuid(), user_id, device_id, 1, rotated_at, refresh_expires_at, expires_at, created_at, last_seen_at
       from sessions, generate_series(1, 2)`);
     assert.equal(await countActiveUsers(options), undefined);
-    const walk = createSessionWalk(options);
+    const walk = createSessionWalk(options, TABLES);
     for (let pass = 0; pass < 2; pass++) {
       await finishPass(walk);
       assert.deepEqual(await countActiveUsers(options), COUNTS);
@@ -47,14 +48,28 @@ describe('a walk over 2,500 accounts', () => {
     }
   });
 
+  it('keeps an expired session while a scheduled message depends on it', async () => {
+    const expired = 'from sessions where refresh_expires_at < now()';
+    await run(`insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, session_id, due_at)
+      select user_id, user_id, 'message', user_id, user_id, session_id, now() ${expired} limit 1`);
+    await finishPass(createSessionWalk(options, TABLES));
+    assert.deepEqual(
+      await run(`select session_id ${expired}`),
+      await run('select session_id from scheduled_items'),
+    );
+  });
+
   it('counts a user who was seen today without a rotation', async () => {
     await run('update users set last_seen_at = now()');
-    await finishPass(createSessionWalk(options));
+    await finishPass(createSessionWalk(options, TABLES));
     assert.deepEqual(await countActiveUsers(options), { ...COUNTS, day: 2_500 });
   });
 
   it('runs on one node, and another node continues after its lease', async () => {
-    const [first, second] = [createSessionWalk(options), createSessionWalk(options)];
+    const [first, second] = [
+      createSessionWalk(options, TABLES),
+      createSessionWalk(options, TABLES),
+    ];
     for (const walk of [first, second, first]) await walk.step();
     const countPages = async (walk: TableWalk): Promise<number> => {
       const query = mock.method(fixture.stores.database, 'query').mock;
@@ -68,7 +83,7 @@ describe('a walk over 2,500 accounts', () => {
   });
 
   it('reports no outdated count after the table has shrunk or the walk was abandoned', async () => {
-    const walk = createSessionWalk(options);
+    const walk = createSessionWalk(options, TABLES);
     await finishPass(walk);
     await run("update table_walks set held_until = now() - interval '1 hour'");
     assert.equal(await countActiveUsers(options), undefined);

@@ -30,6 +30,7 @@ import { HoldManager } from '../../../services/accounts/privacy/hold-manager.ts'
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
 import { sha256 } from '../../harness/users/media-client.ts';
 import { encryptFileNames } from '../../../services/upgrades/file-names.ts';
+import { TABLES } from '../../../services/service-list.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -64,7 +65,7 @@ describe('unreferenced files (R033)', () => {
     ana = (await fixture.signUp('ana')).user.userId;
     const key = new Uint8Array(32);
     names = new NameEncryption(key);
-    tables = new MediaTables(database, names);
+    tables = new MediaTables(database, names, TABLES);
     const parts = {
       tables,
       files: new DirectoryStore({ directory, secret: key, links: new SignedLinks(key) }),

@@ -1,8 +1,6 @@
 /** Erases accounts from PostgreSQL and keeps a record of each erasure. */
 import type { OnDisabled } from '../ports.ts';
-import { getApplicationOfId } from '../../../../core/rules/application.ts';
 import { encodeUuid, type UserId } from '../../../../core/ids.ts';
-import { getSystemUser } from '../../../../core/rules/system-user.ts';
 import {
   PROFILE_PART,
   TRACES_AGAIN_MS,
@@ -32,6 +30,8 @@ import {
 import { HAS_UNACCEPTED_ROLLBACK } from '../../../../platform/database/unaccepted-rollback.ts';
 import { createTableQueue, type QueueTable } from '../../../../platform/jobs/table-queue.ts';
 import type { NameEncryption } from '../users/name-encryption.ts';
+import { MIGRATIONS } from '../../../../platform/database/shared-schema.ts';
+import type { DeclaredTables } from '../../../../platform/service/table-rules.ts';
 
 const COLUMNS =
   'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at, is_spammer' as const;
@@ -115,38 +115,6 @@ const BELONGINGS = `select c.conrelid::regclass::text as name, quote_ident(a.att
 /** An unused invitation to the user's address does not refer to the account. */
 const DELETE_INVITES = `delete from signup_codes
   where email_hash in (select address_hash from user_mails where user_id = $1)`;
-/** Tables owned by other server components. Not every server has them. */
-const ELSEWHERE = [
-  ['parley_push.deliveries', 'user_id'],
-  ['parley_push.notices', 'user_id'],
-  ['parley_push.unread', 'user_id'],
-  ['parley_push.counted', 'user_id'],
-  ['parley_events.statuses', 'user_id'],
-  ['parley_events.recorded', 'subject'],
-  ['parley_tables.names', 'user_id'],
-] as const;
-/** Tables whose rows hold the data of several users, each with the update that removes one user. */
-const SHARED_ROWS = {
-  'parley_push.rounds': `set (users, devices, conversations) = (
-      select array_agg(nullif(u, $1) order by i), array_agg(case when u <> $1 then d end order by i),
-        array_agg(case when u <> $1 then c end order by i)
-      from unnest(users, devices, conversations) with ordinality as e (u, d, c, i))
-    where $1::uuid = any(users)`,
-  'parley_push.changes': `set states = (
-      select coalesce(json_agg(s), '[]') from json_array_elements(states) s where s ->> 'user_id' <> $1)
-    where strpos(states::text, $1::text) > 0`,
-};
-/** Version 0.4.0 and earlier record a notice's recipient only in its deliveries. */
-const DELETE_DELIVERED_NOTICES = `delete from parley_push.notices where notice_id in
-  (select conversation_id from parley_push.deliveries where user_id = $1 and kind = 'notice')`;
-/**
- * Consumers must still learn that the files were deleted. An event's user determines who may read it, so an application's
- * user becomes its system user, and any other user becomes an ID that has no account.
- */
-const ANONYMIZE_FILE_EVENTS = `update parley_events.recorded set data = data || jsonb_build_object('userId',
-    case when (select was_app_user from users where user_id = $1::uuid) then $2::text
-      else '00000000-0000-7000-8000-000000000000' end)
-  where topic = 'media-events' and data ->> 'userId' = $1::uuid::text`;
 const BLANK = { username: '', displayName: '', pictureUrl: '', statusText: '' };
 
 /**
@@ -166,19 +134,18 @@ export class PgErasures implements ErasureStore {
   readonly #database: Database;
   readonly #encryption: NameEncryption;
   readonly #onDisabled: OnDisabled | undefined;
-  readonly #migrations: readonly Migration[];
+  readonly #tables: DeclaredTables;
 
-  /** `migrations` are the migrations that created the account tables. */
   constructor(
     database: Database,
     sealing: NameEncryption,
-    migrations: readonly Migration[],
+    tables: DeclaredTables,
     onDisabled?: OnDisabled,
   ) {
     this.#onDisabled = onDisabled;
     this.#database = database;
     this.#encryption = sealing;
-    this.#migrations = migrations;
+    this.#tables = tables;
     this.queue = createTableQueue(database, QUEUE, (row, lease) => ({
       row: toErasure(row),
       save({ stage, walked, parts }, delayMs) {
@@ -275,7 +242,7 @@ export class PgErasures implements ErasureStore {
       parts.push({ what: 'files', count: readNumber(files, 'count') });
       for (const { name, owner } of await session.run(BELONGINGS))
         parts.push(await deleteUserRows(session, { name, owner }, user));
-      parts.push(...(await eraseElsewhere(session, userId)));
+      parts.push(...(await runErasureSteps(session, this.#tables, userId)));
       return parts.filter(({ count }) => count > 0);
     });
   }
@@ -284,7 +251,7 @@ export class PgErasures implements ErasureStore {
     const user = toUuid('usr', userId);
     await runTransaction(this.#database, async (session) => {
       // A worker that read the account just before `eraseAccount` may have written about it afterward.
-      await eraseElsewhere(session, userId);
+      await runErasureSteps(session, this.#tables, userId);
       await session.run('delete from sessions where user_id = $1', [user]);
       await session.run('update users set username_key = null where user_id = $1', [user]);
     });
@@ -293,7 +260,7 @@ export class PgErasures implements ErasureStore {
   async purgeTraces(timeMs: number, onProgress: () => void): Promise<readonly UserId[]> {
     return this.#database.session(async (session) => {
       const ended = await session.run("select user_id from erasures where stage = 'traces'");
-      const large = await rewriteTables(session, this.#migrations, onProgress);
+      const large = await rewriteTables(session, onProgress);
       const what =
         large.length === 0
           ? 'tables rewritten'
@@ -339,28 +306,23 @@ export class PgErasures implements ErasureStore {
   }
 }
 
-async function eraseElsewhere(
+/** Skips missing tables, because a service creates its tables on first use. */
+async function runErasureSteps(
   session: DatabaseSession,
+  tables: DeclaredTables,
   userId: UserId,
 ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]> {
-  const user = toUuid('usr', userId);
   const parts = [];
-  // These come first, because push workers move data from them to the other tables.
-  for (const [name, update] of Object.entries(SHARED_ROWS))
-    if (await hasTable(session, name)) {
-      const rows = await session.run(`update ${name} ${update} returning 1`, [user]);
+  for (const [name, { onErasure }] of tables)
+    if (onErasure?.prepare !== undefined && (await hasTable(session, name))) {
+      const rows = await onErasure.prepare(session, userId);
       parts.push({ what: name.replace('parley_', '').replace('.', ' '), count: rows.length });
     }
-  if (await hasTable(session, 'parley_push.notices'))
-    await session.run(DELETE_DELIVERED_NOTICES, [user]);
-  if (await hasTable(session, 'parley_events.recorded'))
-    await session.run(ANONYMIZE_FILE_EVENTS, [
-      user,
-      encodeUuid(getSystemUser(getApplicationOfId(userId))),
-    ]);
-  for (const [name, owner] of ELSEWHERE)
-    if (await hasColumn(session, { name, owner }))
-      parts.push(await deleteUserRows(session, { name, owner }, user));
+  for (const [name, { onErasure }] of tables) {
+    const owner = onErasure?.deleteBy;
+    if (owner !== undefined && (await hasColumn(session, { name, owner })))
+      parts.push(await deleteUserRows(session, { name, owner }, toUuid('usr', userId)));
+  }
   return parts;
 }
 
@@ -403,10 +365,9 @@ export async function listServerTables(
 /** Returns the tables that are too large to rewrite. */
 async function rewriteTables(
   session: DatabaseSession,
-  migrations: readonly Migration[],
   onProgress: () => void,
 ): Promise<readonly string[]> {
-  const tables = await listServerTables(session, migrations);
+  const tables = await listServerTables(session, MIGRATIONS);
   const large = tables.filter((row) => Number(row['bytes']) > REWRITTEN_BYTES_MAX);
   await session.run(`set lock_timeout = ${LOCK_MS}`);
   try {

@@ -15,6 +15,10 @@ import {
   type WalkPage,
 } from '../../../../platform/jobs/table-walk.ts';
 import { PUSH_SESSION } from './push-columns.ts';
+import {
+  buildUnreferenced,
+  type DeclaredTables,
+} from '../../../../platform/service/table-rules.ts';
 
 type TokenSettings = Pick<Config, 'accessTokenTtlMs' | 'refreshRotationMs'>;
 
@@ -52,30 +56,33 @@ const READ_PAGE: Statement = {
   isRead: true,
   isReplanned: true,
 };
+
 /** A session stays until its revocation is published, and until its device is notified, which removes the push registration. */
-const PRUNE: Statement = {
-  name: 'sessions_prune',
-  text: `delete from sessions where ctid = any(array(select s.ctid from unnest($1::uuid[]) id, lateral (
-    select ctid from sessions where session_id = id and refresh_expires_at < $2
-      and not exists (select 1 from scheduled_items i
-        where i.user_id = sessions.user_id and i.session_id = sessions.session_id)
-      and not exists (select 1 from devices d where d.device_id = sessions.device_id and d.push_provider <> ''
-        and ${PUSH_SESSION} = sessions.session_id and sessions.revoked_at is null)
-      and (revoked_at is null or announced_at is not null) offset 0) s))`,
-  isReplanned: true,
-};
+function buildPrune(tables: DeclaredTables): Statement {
+  return {
+    name: 'sessions_prune',
+    text: `delete from sessions where ctid = any(array(select s.ctid from unnest($1::uuid[]) id, lateral (
+      select ctid from sessions where session_id = id and refresh_expires_at < $2
+        and ${buildUnreferenced(tables, 'keepsSession', 'sessions')}
+        and not exists (select 1 from devices d where d.device_id = sessions.device_id and d.push_provider <> ''
+          and ${PUSH_SESSION} = sessions.session_id and sessions.revoked_at is null)
+        and (revoked_at is null or announced_at is not null) offset 0) s))`,
+    isReplanned: true,
+  };
+}
 
 /** Every connected device rotates its refresh token within this time. */
 export function getActiveWindowMs({ accessTokenTtlMs, refreshRotationMs }: TokenSettings): number {
   return refreshRotationMs + accessTokenTtlMs + SESSION_WALK_MS;
 }
 
-export function createSessionWalk(options: SessionWalkOptions): TableWalk {
+export function createSessionWalk(options: SessionWalkOptions, tables: DeclaredTables): TableWalk {
   const { database, clock } = options;
+  const prune = buildPrune(tables);
   const visitPage = async (after: string): Promise<WalkPage> => {
     const page = await readPage(options, after);
     if (page.expired.length > 0)
-      await database.query(PRUNE, [page.expired, new Date(clock.nowMs() - EXPIRED_KEPT_MS)]);
+      await database.query(prune, [page.expired, new Date(clock.nowMs() - EXPIRED_KEPT_MS)]);
     return page;
   };
   return new TableWalk({ database, name: NAME, everyMs: SESSION_WALK_MS, visitPage });

@@ -21,6 +21,7 @@ import { LOCKED_LINKS } from '../../users/account-state.ts';
 import type { GrantStore, ProviderGrant } from './provider.ts';
 import { CLEAR_MAIL } from '../../invitations/pg-invite-queue.ts';
 import { hashSubject } from '../pg-sign-in.ts';
+import type { DeclaredTables } from '../../../../../platform/service/table-rules.ts';
 
 /**
  * - `rejected`: the provider's claims fail a rule of this server. Only this cause proves that the user has lost access.
@@ -118,13 +119,6 @@ const KEEP_SCHEDULED: Statement = {
   name: 'provider_accounts_keep_scheduled',
   text: 'update sessions set keeps_scheduled = true where user_id = $1 and revoked_at is null',
 };
-/** Without a new session, the messages fail like those of any revoked session. */
-const RELEASE_SCHEDULED: Statement = {
-  name: 'provider_accounts_release_scheduled',
-  text: `with kept as (update sessions set keeps_scheduled = null where user_id = $1 and keeps_scheduled returning session_id)
-    update scheduled_items set session_id = $2
-    where $2::uuid is not null and user_id = $1 and session_id in (select session_id from kept)`,
-};
 const EXPIRE_SESSIONS: Statement = {
   name: 'provider_accounts_expire_sessions',
   text: 'update sessions set expires_at = $2 where user_id = $1 and revoked_at is null and expires_at > $2',
@@ -166,12 +160,25 @@ const COUNT: Statement = {
   isRead: true,
 };
 
+/** Takes the user and the new session, or null. One statement releases the kept sessions and moves their rows. */
+function buildRelease(tables: DeclaredTables): Statement {
+  const move = { user: '$1', from: 'select session_id from kept', to: '$2::uuid' };
+  const updates = [...tables.values()].flatMap(({ moveSessions }) => moveSessions?.(move) ?? []);
+  const steps = [
+    'kept as (update sessions set keeps_scheduled = null where user_id = $1 and keeps_scheduled returning session_id)',
+    ...updates.map((update, i) => `moved_${i} as (${update})`),
+  ];
+  return { name: 'provider_accounts_release_scheduled', text: `with ${steps.join(', ')} select` };
+}
+
 export class PgProviderLinks {
   readonly queue: Queue<DueCheck>;
   readonly #database: Pick<Database, 'query'>;
   readonly #cipher: FieldCipher;
+  readonly #release: Statement;
 
-  constructor(database: Pick<Database, 'query'>, cipher: FieldCipher) {
+  constructor(database: Pick<Database, 'query'>, cipher: FieldCipher, tables: DeclaredTables) {
+    this.#release = buildRelease(tables);
     this.#database = database;
     this.#cipher = cipher;
     this.queue = createTableQueue(database, QUEUE, (row, lease) => this.#toCheck(row, lease));
@@ -221,15 +228,12 @@ export class PgProviderLinks {
 
   /** Moves the kept messages to a new session, so that they end with that session. */
   async resumeScheduled({ userId, sessionId }: UserSession): Promise<void> {
-    await this.#database.query(RELEASE_SCHEDULED, [
-      toUuid('usr', userId),
-      toUuid('ses', sessionId),
-    ]);
+    await this.#database.query(this.#release, [toUuid('usr', userId), toUuid('ses', sessionId)]);
   }
 
   /** Fails the kept messages. */
   async endScheduled(userId: UserId): Promise<void> {
-    await this.#database.query(RELEASE_SCHEDULED, [toUuid('usr', userId), null]);
+    await this.#database.query(this.#release, [toUuid('usr', userId), null]);
   }
 
   /** Records that every node rejects a suspended sign-up link. The record also holds while a node is unreachable. */

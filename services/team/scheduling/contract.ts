@@ -1,0 +1,8 @@
+/** Declares the job that sends scheduled messages and reminders. */
+import type { JobKind } from '../../../platform/jobs/job.ts';
+
+export const SCHEDULE_JOB: JobKind = {
+  name: 'sending scheduled messages',
+  formerWarning: 'a scheduled item will be retried',
+  table: 'scheduled_items',
+};
