@@ -125,11 +125,7 @@ const SHARED_TABLES = splitWords({
 const MAY_NAME_ANY_TABLE = ['platform/database/migrations', 'services/upgrades'];
 
 /** Temporary: SQL in these folders has not moved to its owners yet. Remove a folder to see what remains in it. */
-const NOT_MOVED_YET = [
-  'services/recovery',
-  ...'admin server services/accounts services/backend services/import-export'.split(' '),
-  ...'services/indexes services/media services/push services/team'.split(' '),
-];
+const NOT_MOVED_YET = ['services/recovery', 'admin/health'];
 
 const PURE =
   /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;

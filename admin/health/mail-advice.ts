@@ -5,6 +5,7 @@ import { readNumber, readUserId } from '../../platform/database/rows.ts';
 import { FAILED_INVITEES } from '../../services/accounts/identity/invitations/pg-claims.ts';
 import { FAILED_INVITES } from '../../services/accounts/identity/invitations/pg-invite-queue.ts';
 import { formatCount } from './wording.ts';
+import { DEFERRED_EMAILS } from '../../services/push/email/pg-email-store.ts';
 
 const NAMED_MAX = 5;
 const COUNT_FAILED_INVITES: Statement = {
@@ -40,7 +41,7 @@ export async function listMailAdvice(
   if (mailNotifications === 'off') return invitations;
   const notifications = await describe(
     'notifications',
-    'email_queue where deferrals > 0',
+    DEFERRED_EMAILS,
     'Parley retries for up to 30 days, and logs the replies. Ask them to check their address and mailbox, or run "parley user disable" for those who have left.',
   );
   return [...invitations, ...notifications];

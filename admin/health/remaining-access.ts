@@ -7,8 +7,8 @@ import { readUserId, toUuid } from '../../platform/database/rows.ts';
 import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { REMAINING_ACCESS } from './contract.ts';
-import { hasTable } from '../../services/upgrades/database-probes.ts';
 import { withDeadline } from './deadline.ts';
+import { countWorkspaceWebhooks } from '../../services/backend/webhooks/workspace-webhooks.ts';
 
 type Queries = Pick<Database, 'query'>;
 
@@ -16,11 +16,6 @@ const USERS_MAX = 10_000;
 const QUERIES_AT_ONCE = 32;
 const SCAN_MS = 4_000;
 const SHOWN_MAX = 20;
-const FIND_WEBHOOKS: Statement = {
-  name: 'health_workspace_webhooks',
-  text: 'select 1 from parley_webhooks.webhooks where application is null and not is_removed',
-  isRead: true,
-};
 /** The IDs of a named application's users start with a0 (core/rules/application.ts). */
 const LIST_USERS: Statement = {
   name: 'health_built_in_users',
@@ -41,8 +36,7 @@ export async function listRemainingAccess(
   store: ConversationStore | undefined,
 ): Promise<string[]> {
   const notes = store === undefined ? [] : await describeMemberships(database, store);
-  const hasWebhooks = await hasTable(database, 'parley_webhooks.webhooks');
-  const { length: count } = hasWebhooks ? await database.query(FIND_WEBHOOKS, []) : [];
+  const count = await countWorkspaceWebhooks(database);
   if (count > 0)
     notes.push(
       `webhooks without an application (${count} in "parley webhook list") receive the workspace's events. Replace any that call the application's backend, using "parley webhook add --app default".`,

@@ -24,6 +24,7 @@ const WRITE: Statement = {
       from unnest($1::text[], $2::text[]) as changes (name, value)
     on conflict (name) do update set value = excluded.value, set_at = excluded.set_at`,
 };
+export const LAST_SETTING_CHANGE = 'select max(set_at) from live_settings';
 
 export class PgSettings {
   readonly #database: Pick<Database, 'query'>;

@@ -12,6 +12,7 @@ import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
 import { getVersion, type LiveSettings } from '../../admin/live-settings.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
+import { LAST_SETTING_CHANGE } from '../../platform/config/pg-settings.ts';
 
 interface SettingsWatcherOptions {
   readonly live: LiveSettings;
@@ -26,7 +27,6 @@ interface SettingsWatcherOptions {
 
 const FILE = 'settings.json';
 const POLL_MS = 2_000;
-const LAST_CHANGE = 'select max(set_at) from live_settings';
 /** Polling continues after a change, because a concurrent change with an earlier timestamp may commit later. */
 const POLLS_PER_CHANGE = 60;
 
@@ -72,7 +72,7 @@ export class SettingsWatcher {
       if (this.#polling === undefined) void this.poll();
     };
     this.#timer ??=
-      probe?.whenTime(LAST_CHANGE, (timeMs) => this.#needsPoll(timeMs))(poll) ??
+      probe?.whenTime(LAST_SETTING_CHANGE, (timeMs) => this.#needsPoll(timeMs))(poll) ??
       this.#options.timers.every(POLL_MS, poll);
   }
 

@@ -14,7 +14,10 @@ import {
   SIGNING_KEY_JOB,
 } from '../../services/accounts/identity/contract.ts';
 import { DUE_BOT_TOKENS } from '../../services/accounts/identity/bots/pg-bots.ts';
-import { SUSPENSIONS } from '../../services/accounts/identity/service-tokens/pg-service-tokens.ts';
+import {
+  SUSPENSIONS,
+  LAST_TOKEN_REVOCATION,
+} from '../../services/accounts/identity/service-tokens/pg-service-tokens.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
@@ -35,6 +38,7 @@ import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { type Job, RETRY_MS } from '../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../platform/jobs/triggered-job.ts';
 import type { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
+import { SIGNING_KEY_COUNT } from '../../services/accounts/identity/sessions/pg-secrets.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
@@ -50,9 +54,8 @@ interface AccountWatcherDependencies {
   readonly log: Logger;
 }
 
-const LAST_BACKEND_CHANGE = `select greatest((select max(revoked_at) from service_tokens),
+const LAST_BACKEND_CHANGE = `select greatest((${LAST_TOKEN_REVOCATION}),
   (select max(suspended_at) from users where suspended_at is not null), (select max(suspended_at) from ${SUSPENSIONS}))`;
-const SIGNING_KEY_COUNT = `select count(*) from identity_keys where kind = 'sign'`;
 
 export class AccountWatcher {
   readonly backends: BackendGrace;

@@ -23,6 +23,7 @@ import type { PushKind, PushTarget } from './contract.ts';
 import { KEYS, MIGRATIONS, NOT_ERASED, SCHEMA } from './push-schema.ts';
 import { RECOVER_ROUNDS, SAVE_ROUND, TRACE_ROUNDS } from './round-tables.ts';
 import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
+import { buildHasAcceptedSsoLink } from '../accounts/identity/users/account-state.ts';
 
 /** The operations that the worker needs. */
 export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;
@@ -120,11 +121,10 @@ const SESSIONS =
 const REGISTERING = `${SESSIONS} and s.session_id = coalesce(${PUSH_SESSION}, s.session_id)`;
 /**
  * The SSO session limit revokes sessions just after it expires them, to close their connections. The user may have signed
- * in on another device since, which unlocks the account. A lock without `limited_since` is a rejection.
+ * in on another device since, which unlocks the account.
  */
 const AT_SSO_LIMIT = `s.revoked_at between s.expires_at and s.expires_at + interval '1 minute'
-  and exists (select 1 from provider_accounts p
-    where p.user_id = s.user_id and (not p.is_locked or p.limited_since is not null))`;
+  and ${buildHasAcceptedSsoLink('s.user_id')}`;
 /** Matches a device if the session that registered it has expired without a revocation, and it has not signed in again. */
 export const EXPIRED: string = `d.push_provider <> '' and u.suspended_at is null
   and exists (${REGISTERING} and (s.expires_at <= now() or s.refresh_expires_at <= now()))

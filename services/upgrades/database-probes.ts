@@ -97,7 +97,7 @@ export async function findStalePositions(
 }
 
 /** Services create their tables on first use. */
-export async function hasTable(database: Queries, table: string): Promise<boolean> {
+async function hasTable(database: Queries, table: string): Promise<boolean> {
   const text = 'select 1 where to_regclass($1) is not null';
   return (await database.query({ name: 'health_table', text, isRead: true }, [table])).length > 0;
 }

@@ -16,6 +16,7 @@ import type { BrokerClient } from '../../../platform/broker-client/broker-client
 import { Job, RETRY_MS } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import { LAST_CONTACT_CHANGE } from '../identity/profiles/pg-contacts.ts';
 
 interface UserWatcherDependencies {
   readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
@@ -34,7 +35,7 @@ interface UserWatcherDependencies {
 const LATE_MS = 60_000;
 const SETTLE_MS = 60_000;
 const LAST_CHANGE = `select greatest((select max(updated_at) from users), (select max(suspended_at) from users),
-  (select max(enabled_at) from users), (select max(changed_at) from contacts))`;
+  (select max(enabled_at) from users), (${LAST_CONTACT_CHANGE}))`;
 
 export class UserWatcher {
   readonly #deps: UserWatcherDependencies;

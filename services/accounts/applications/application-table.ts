@@ -79,11 +79,14 @@ const SAVE: Statement = {
       changed_at = excluded.changed_at, deleted_at = coalesce(a.deleted_at, excluded.deleted_at),
       cleanup_at = case when not $8 then coalesce(excluded.cleanup_at, a.cleanup_at) end`,
 };
-const REVOKE_TOKENS: Statement = {
-  name: 'applications_revoke_tokens',
-  text: `update service_tokens set revoked_at = $2 where application_id = $1 and revoked_at is null
-    returning token_id`,
+export const APPLICATION_BY_NAME: Statement = {
+  name: 'admin_user_application',
+  text: 'select application_id from applications where name = $1 and deleted_at is null',
+  isRead: true,
 };
+/** Returns the SQL condition that an application was deleted. A node's cache can take two seconds to notice. */
+export const buildIsDeleted = (application: string): string =>
+  `exists (select from applications where deleted_at is not null and application_id = ${application})`;
 /** An arbitrary number that must be the same on all nodes and in all versions. */
 const WRITE_LOCK = 7_237_041_588;
 
@@ -119,6 +122,13 @@ class ApplicationReader {
 
 /** A transaction that excludes all other writers. */
 class LockedApplications extends ApplicationReader {
+  readonly #revokeTokens: Statement;
+
+  constructor(run: RunStatement, cipher: FieldCipher, revokeTokens: Statement) {
+    super(run, cipher);
+    this.#revokeTokens = revokeTokens;
+  }
+
   listLive(): Promise<readonly ApplicationRow[]> {
     return this.read(LIST_LIVE);
   }
@@ -140,7 +150,7 @@ class LockedApplications extends ApplicationReader {
 
   /** Returns the IDs of the tokens that were active. */
   async revokeTokens(id: ApplicationId, nowMs: number): Promise<readonly string[]> {
-    const rows = await this.run(REVOKE_TOKENS, [id, new Date(nowMs)]);
+    const rows = await this.run(this.#revokeTokens, [id, new Date(nowMs)]);
     return rows.map((row) => readText(row, 'token_id'));
   }
 }
@@ -149,9 +159,12 @@ export type { LockedApplications };
 
 export class ApplicationTable extends ApplicationReader {
   readonly #database: Database;
+  readonly #revokeTokens: Statement;
 
-  constructor(database: Database, cipher: FieldCipher) {
+  /** `revokeTokens` is passed in, because identity owns the service tokens and imports this folder. */
+  constructor(database: Database, cipher: FieldCipher, revokeTokens: Statement) {
     super((statement, values) => database.query(statement, values), cipher);
+    this.#revokeTokens = revokeTokens;
     this.#database = database;
   }
 
@@ -166,7 +179,9 @@ export class ApplicationTable extends ApplicationReader {
   write<T>(work: (table: LockedApplications) => Promise<T>): Promise<T> {
     const runLocked = async (session: DatabaseSession): Promise<T> => {
       await session.run('select pg_advisory_xact_lock($1)', [WRITE_LOCK]);
-      return work(new LockedApplications((...call) => session.run(...call), this.cipher));
+      return work(
+        new LockedApplications((...call) => session.run(...call), this.cipher, this.#revokeTokens),
+      );
     };
     return runShortTransaction(this.#database, runLocked);
   }

@@ -24,7 +24,7 @@ import { PgProviderLinks } from './sign-in/sso/pg-provider-links.ts';
 import { PgPublicKeys } from './keys/pg-public-keys.ts';
 import { PgReports } from './reports/pg-reports.ts';
 import { PgKeys } from './sessions/pg-secrets.ts';
-import { PgServiceTokens } from './service-tokens/pg-service-tokens.ts';
+import { PgServiceTokens, REVOKE_APPLICATION_TOKENS } from './service-tokens/pg-service-tokens.ts';
 import { PgSessions } from './sessions/pg-sessions.ts';
 import { PgSignIn } from './sign-in/pg-sign-in.ts';
 import { PgSetup } from './users/pg-setup.ts';
@@ -84,7 +84,7 @@ export class PgStores {
     this.accounts = new PgAccounts(database, sealing, options.lastSeenStepMs);
     this.administration = new PgAdministration(database, sealer, options.onDisabled);
     this.appUsers = new PgAppUsers(database, sealing, options.onDisabled);
-    this.applications = new ApplicationTable(database, sealer);
+    this.applications = new ApplicationTable(database, sealer, REVOKE_APPLICATION_TOKENS);
     this.claims = new PgClaims(database, sealer);
     this.inviteQueue = new PgInviteQueue(database, sealer);
     this.contacts = new PgContacts(database, sealer);

@@ -37,7 +37,7 @@ async function eraseOwner(
       propose: async (bytes: Uint8Array) => ({ sequence: getSequence(shard.apply(bytes)) }),
     },
     identity: { getUsers: async () => others, findAppUsers: async () => [] },
-    erasures: { releaseFiles: async () => (hasFiles = false) },
+    releaseFiles: async () => (hasFiles = false),
   } as never);
   await chats.leave(userId, encodeUuid(id), false, () => undefined);
   return { view: shard.machine.view(id) ?? assert.fail(), hasFiles };

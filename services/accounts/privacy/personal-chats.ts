@@ -22,7 +22,6 @@ import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts'
 import type { Plain } from '../../../proto/codec.ts';
 import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { MediaService } from '../../media/media.ts';
-import type { PgErasures } from '../identity/erasure/pg-erasures.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import type { LeaveResult, UserConversations } from './contract.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
@@ -35,7 +34,8 @@ interface PersonalChatsDependencies {
   readonly broker: BrokerClient;
   readonly identity: Pick<IdentityService, 'getUsers' | 'findAppUsers'>;
   readonly files: Pick<MediaService, 'mediaChanged'>;
-  readonly erasures: Pick<PgErasures, 'releaseFiles'>;
+  /** Without a message, releases all of the conversation's files. */
+  readonly releaseFiles: (conversation: Uint8Array, message?: Plain<Message>) => Promise<void>;
 }
 
 type Change = Exclude<Command, SendCommand>;
@@ -90,7 +90,7 @@ export class LoggedChats implements UserConversations {
     const isPublic = channel && !closed;
     if (!isPublic && !(await this.#hasLiveReader(others)) && !(await this.#isReadByBackend(key))) {
       messages += await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
-      if (!state.held) await this.#deps.erasures.releaseFiles(key);
+      if (!state.held) await this.#deps.releaseFiles(key);
     }
     return { messages, isLeft: !forgotten.replayed };
   }
@@ -192,7 +192,7 @@ export class LoggedChats implements UserConversations {
     await this.#trim(key, { deletes: true, from: sequence, through: sequence });
     if (getMediaIds(content).length === 0) return;
     if (isHeld) await this.#deps.files.mediaChanged({ conversation: key, sequence });
-    else await this.#deps.erasures.releaseFiles(key, message);
+    else await this.#deps.releaseFiles(key, message);
   }
 
   /**

@@ -16,6 +16,9 @@ import { LoggedChats } from './personal-chats.ts';
 import type { GroupDeletion, PrivacyOperations, RemovalPreview } from './contract.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
+import { releaseFiles } from '../../media/file-privacy.ts';
+import { DUE_ERASURES } from '../identity/erasure/pg-erasures.ts';
+import { USED_HOLDS } from '../identity/erasure/pg-holds.ts';
 
 interface PrivacyOptions extends ServiceOptions {
   readonly keyWrap: KeyWrap;
@@ -39,10 +42,13 @@ export class Privacy implements PrivacyOperations {
     this.#database = new PgStores(options);
     const { erasures, holds } = this.#database;
     const prepare = (): Promise<void> => this.#prepare();
-    const chats = new LoggedChats({ ...options, erasures });
+    const chats = new LoggedChats({
+      ...options,
+      releaseFiles: (key, message) => releaseFiles(options.database, key, message),
+    });
     const shared = { ...options, prepare, chats };
     const { probe } = options;
-    const whenDue = probe.whenExists('erasures where due_at <= now()');
+    const whenDue = probe.whenExists(DUE_ERASURES);
     this.#groups = new CreatedGroups(options);
     const deleteIfCreated = (userId: UserId, conversation: string): Promise<boolean> =>
       this.#groups.deleteIfCreated(userId, decodeUuid(conversation) ?? NO_ID);
@@ -62,7 +68,7 @@ export class Privacy implements PrivacyOperations {
     this.#holds = new HoldManager({
       ...shared,
       store: holds,
-      whenUsed: probe.whenExists('(select from holds union all select from hold_shards) as used'),
+      whenUsed: probe.whenExists(USED_HOLDS),
       epoch: options.cluster.epoch,
       writeHolds: (shard, held, merges) => this.#sendHolds(shard, held, merges),
     });

@@ -8,6 +8,7 @@ import type { Database, DatabaseSession } from '../../../platform/database/datab
 import { migrate, runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readText } from '../../../platform/database/rows.ts';
 import { SCHEMA, type EventTables } from './event-tables.ts';
+import { deleteConsumers, pruneOtherWorkers } from '../../../platform/journal/consumer-workers.ts';
 
 interface ApplicationGroupsOptions {
   readonly database: Database;
@@ -81,10 +82,7 @@ async function checkMembers(
   name: string,
   member: string,
 ): Promise<string | undefined> {
-  const others = `${consumers.SCHEMA}.workers where consumer = 'events ' || $1 and worker <> $2`;
-  await session.run(`delete from ${others} and seen_until < now()`, [name, member]);
-  if ((await session.run(`select from ${others}`, [name, member])).length < MEMBERS_MAX)
-    return undefined;
+  if ((await pruneOtherWorkers(session, `events ${name}`, member)) < MEMBERS_MAX) return undefined;
   return `a consumer group can have ${MEMBERS_MAX} active members: stop a consumer, or reuse its name`;
 }
 
@@ -94,8 +92,5 @@ async function deleteGroups(
   name: string,
 ): Promise<void> {
   await session.run(`delete from ${SCHEMA}.groups where name ${operator} $1`, [name]);
-  for (const table of ['workers', 'positions'])
-    await session.run(`delete from ${consumers.SCHEMA}.${table} where consumer ${operator} $1`, [
-      `events ${name}`,
-    ]);
+  await deleteConsumers(session, operator, `events ${name}`);
 }

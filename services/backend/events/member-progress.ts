@@ -10,6 +10,10 @@ import { LEASE_MS } from '../../../platform/journal/contract.ts';
 import * as consumers from '../../../platform/journal/shared-positions.ts';
 import { PROGRESS_TIMEOUT_MS, type StreamPage } from './contract.ts';
 import { SCHEMA, type EventTables } from './event-tables.ts';
+import {
+  buildLeaseExtension,
+  buildLiveWorkers,
+} from '../../../platform/journal/consumer-workers.ts';
 
 interface MemberProgressOptions {
   readonly database: Database;
@@ -17,8 +21,8 @@ interface MemberProgressOptions {
 }
 
 const STREAMS = `${SCHEMA}.streams`;
-const OF_GROUP = `consumer = 'events ' || $1`;
-const LIVE_MEMBERS = `${consumers.SCHEMA}.workers where ${OF_GROUP} and seen_until > now()`;
+const CONSUMER = `'events ' || $1`;
+const LIVE_MEMBERS = buildLiveWorkers(CONSUMER);
 const IS_OPEN = `seen_at > now() - interval '30 s'`;
 const IS_LATE = '(delivered > committed and progress_at + timeout < now())';
 /** Half of the default timeout, so that a timer that could miss the timeout never has a `commit_gap`. */
@@ -120,16 +124,8 @@ export class MemberProgress {
 
   /** Does not rebalance, because the member is handling events. A member that has lost its shards does not rejoin. */
   async #extendLeases(group: string, member: string): Promise<void> {
-    const held = `${OF_GROUP} and holder = $2`;
-    await this.#query(
-      'member_extend',
-      `with seen as (
-         update ${consumers.SCHEMA}.workers set seen_until = ${LEASE_END}
-         where ${OF_GROUP} and worker = $2 and exists (select from ${consumers.SCHEMA}.positions where ${held})
-         returning 1)
-       update ${consumers.SCHEMA}.positions set held_until = ${LEASE_END} where ${held} and exists (select from seen)`,
-      [group, member],
-    );
+    const text = buildLeaseExtension(CONSUMER, '$2', LEASE_END);
+    await this.#query('member_extend', text, [group, member]);
   }
 
   async #query(

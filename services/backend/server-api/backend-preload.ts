@@ -16,6 +16,7 @@ import { CHUNK_ITEMS_MAX } from '../../../platform/system/time-slices.ts';
 import {
   TOKEN_COLUMNS,
   toServiceToken,
+  ACTIVE_TOKENS,
 } from '../../accounts/identity/service-tokens/pg-service-tokens.ts';
 import { parseParleyReference } from '../../accounts/identity/app-users/app-user-rules.ts';
 import type { Revocation, ServiceToken } from '../../accounts/identity/contract.ts';
@@ -55,11 +56,11 @@ const DISABLED_MARK = encodeId('ses', SYSTEM_USER) as SessionId;
 
 /** Null while no service token is active. */
 export const LAST_PRELOAD_CHANGE = `select greatest(max(created_at), (select max(updated_at) from users))
-  from service_tokens where revoked_at is null having count(*) > 0`;
+  from ${ACTIVE_TOKENS} having count(*) > 0`;
 const TOKENS: Statement = {
   name: 'preload_tokens',
-  text: `select token_hash, ${TOKEN_COLUMNS} from service_tokens
-    where revoked_at is null and created_at >= $1 order by created_at desc limit ${TOKENS_MAX}`,
+  text: `select token_hash, ${TOKEN_COLUMNS} from ${ACTIVE_TOKENS}
+    and created_at >= $1 order by created_at desc limit ${TOKENS_MAX}`,
   isRead: true,
 };
 const USERS: Statement = {

@@ -12,6 +12,7 @@ import {
   type EventCopy,
 } from '../events/event-redaction.ts';
 import { SCHEMA } from './webhook-schema.ts';
+import { FIND_ERASED } from '../../accounts/identity/erasure/pg-erasures.ts';
 
 interface Redaction {
   readonly name: string;
@@ -62,10 +63,7 @@ export class DeliveryRedactor {
   /** Ignores the users who are not erased. */
   async applyErasures(userUuids: readonly string[]): Promise<void> {
     if (userUuids.length === 0) return;
-    const text = 'select user_id, messages from erasures where user_id = any($1::uuid[])';
-    for (const row of await this.#database.query({ name: 'webhook_erasures', text, isRead: true }, [
-      userUuids,
-    ])) {
+    for (const row of await this.#database.query(FIND_ERASED, [userUuids])) {
       const user = readText(row, 'user_id');
       await this.#rewrite({
         name: 'webhook_by_user',

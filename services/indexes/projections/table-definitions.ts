@@ -4,6 +4,7 @@
  * status and last messages, so advancing a read or delivery marker updates one row instead of every earlier message.
  */
 import { createHash } from 'node:crypto';
+import { buildFirstFileUrl, LISTED_FILES } from '../../media/projected-files.ts';
 
 /**
  * We avoid naming the schema `parley`, because if the database role had the same name, these tables would shadow the
@@ -115,8 +116,7 @@ export function createViews(generation: number): string {
     select m.conversation_id as chat_id, m.conversation_id,
       case when c.is_group then m.conversation_id end as channel_id,
       m.message_id, m.sequence, m.sender_id, m.receiver_id, m.content, m.content as message_body,
-      m.message_type, (select '/media/' || u.media_id from media_uses u
-        where u.message_id = m.message_id order by u.media_id limit 1) as media_url, m.created_at, m.created_at as "timestamp",
+      m.message_type, (${buildFirstFileUrl('m.message_id')}) as media_url, m.created_at, m.created_at as "timestamp",
       case when ${reached('read')} then 'read' when ${reached('delivered')} then 'delivered'
         else 'sent' end as status,
       ${reached('read')} as read
@@ -126,10 +126,7 @@ export function createViews(generation: number): string {
       u.created_at, u.last_seen_at
     from users u join ${SCHEMA}.names n on n.user_id = u.user_id;
   create or replace view ${SCHEMA}.media as
-    select m.media_id, m.uploader_id, m.kind as media_type, '/media/' || m.media_id as media_url,
-      (select u.message_id from media_uses u where u.media_id = m.media_id
-        order by u.created_at limit 1) as message_id, m.created_at
-    from media m where m.state <> 'gone';
+    ${LISTED_FILES};
   create or replace view ${SCHEMA}.groups as
     select conversation_id as group_id, name as group_name, creator_id, created_at, updated_at
     from ${conversations} where is_group;

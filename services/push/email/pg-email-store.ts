@@ -11,8 +11,12 @@ import {
   type QueueTable,
   type RowLease,
 } from '../../../platform/jobs/table-queue.ts';
-import { IS_UNCLAIMED, PgClaims } from '../../accounts/identity/invitations/pg-claims.ts';
-import { PgSignIn } from '../../accounts/identity/sign-in/pg-sign-in.ts';
+import {
+  IS_UNCLAIMED,
+  PgClaims,
+  buildHasConfirmedEmail,
+} from '../../accounts/identity/invitations/pg-claims.ts';
+import { PgSignIn, buildHasEmail } from '../../accounts/identity/sign-in/pg-sign-in.ts';
 import { parseQuietDays, parseQuietHours } from '../../accounts/identity/profiles/quiet-hours.ts';
 import { readAccountSettings } from '../account-settings.ts';
 import { toRawId } from '../candidates.ts';
@@ -24,6 +28,7 @@ import type {
   EmailStore,
   MissedMessages,
 } from './contract.ts';
+import { buildHasSsoLink, HAS_SSO_LINKS } from '../../accounts/identity/users/account-state.ts';
 
 const MESSAGES_MAX = 20;
 const CONVERSATIONS_MAX = 20;
@@ -42,6 +47,8 @@ const QUEUE: QueueTable = {
   lease: { column: 'due_at', durationMs: 30_000 },
 };
 export const DUE_EMAILS: string = `${QUEUE.table} where ${QUEUE.isDue}`;
+/** The emails that the mail server has deferred. */
+export const DEFERRED_EMAILS = 'email_queue where deferrals > 0';
 
 const AFTER_WAIT = `now() + $1::float8 * interval '1 ms'`;
 const RECORD = 'r ("user" uuid, conversation uuid, epoch bigint, sequences bigint[])';
@@ -52,11 +59,10 @@ const HAS_SESSION = `exists (select from sessions s where s.user_id = users.user
   and s.revoked_at is null and s.expires_at > now() and s.refresh_expires_at > now())`;
 /** Removal at the identity provider ends a user's sessions. Their email ends with those sessions, as push does. */
 const IS_SUBSCRIBED = `suspended_at is null and email_off is not true
-  and (not exists (select from provider_accounts p where p.user_id = users.user_id) or ${HAS_SESSION})`;
+  and (not ${buildHasSsoLink('users.user_id')} or ${HAS_SESSION})`;
 /** The provider can also remove a user who has not linked their account yet. */
-const OMITS_TEXT = `exists (select from provider_accounts) and not ${HAS_SESSION}`;
-const HAS_ADDRESS = `(exists (select from user_mails a where a.user_id = users.user_id) or exists (
-  select from account_claims c where c.user_id = users.user_id and is_confirmed and length(encrypted_email) > 0))`;
+const OMITS_TEXT = `${HAS_SSO_LINKS} and not ${HAS_SESSION}`;
+const HAS_ADDRESS = `(${buildHasEmail('users.user_id')} or ${buildHasConfirmedEmail('users.user_id')})`;
 /** The row lock ensures that no write follows an erasure. */
 const ADD = `with added as (
     insert into missed_messages as m (user_id, conversation_id, epoch, through, sequences)
@@ -119,7 +125,7 @@ export class PgEmailStore implements EmailStore, EmailStatusLookup {
   }
 
   async getStatus(user: string): Promise<'' | 'ready' | 'no_address'> {
-    const text = `select exists (select from user_mails where user_id = $1) as has_address
+    const text = `select ${buildHasEmail('$1')} as has_address
       from users where user_id = $1 and ${IS_PERSON}`;
     const statement = { name: 'email_status', text, isRead: true };
     const [row] = await this.#database.query(

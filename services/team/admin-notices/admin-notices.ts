@@ -23,6 +23,8 @@ import { getReservedBytes } from '../../media/storage-limits.ts';
 import type { StorageSpace } from '../../media/storage-space.ts';
 import { ADMIN_NOTICES_JOB, type WorkspaceService } from '../contract.ts';
 import type { AdminNotice, Topic } from './notice-message.ts';
+import { OPEN_REPORTS } from '../../accounts/identity/reports/pg-reports.ts';
+import { buildWaitingSignups } from '../../accounts/identity/sign-in/pg-signup-requests.ts';
 
 interface AdminNoticesOptions {
   readonly database: Pick<Database, 'query'>;
@@ -62,10 +64,10 @@ const ADMINS_AT_ONCE = 1_000;
 
 const WAITING: Statement = {
   name: 'admin_notices_waiting',
-  text: `select 'signups' as topic, count(*), max(created_at) as newest_at from signup_requests
-      where not is_rejected and expires_at > $1 and created_at <= $1 having count(*) > 0
-    union all select 'reports', count(*), max(created_at) from reports
-      where closed_at is null and created_at <= $1 having count(*) > 0
+  text: `select 'signups' as topic, count(*), max(created_at) as newest_at from ${buildWaitingSignups('$1')}
+      and created_at <= $1 having count(*) > 0
+    union all select 'reports', count(*), max(created_at) from ${OPEN_REPORTS}
+      and created_at <= $1 having count(*) > 0
     union all select 'locks', count(distinct p.user_id), max(locked_at) from ${LOCKED_LINKS}
       and locked_at <= $2 having count(*) > 0
     union all select 'bots', count(distinct user_id), max(suspended_at) from ${BOT_SUSPENSIONS}

@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import type { MetricSample } from '../../../core/monitoring/observe.ts';
-import { CREATOR_HAS_LEFT } from '../../accounts/identity/users/account-state.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
 import { type CallbackBot, type PostCallback, type Poster, BOT_JOB } from './contract.ts';
@@ -22,15 +21,12 @@ import { createUserChats } from './user-chats.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 import { classifyError, classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 import { splitCredentials } from '../../../platform/outbound/url-credentials.ts';
+import { BOTS_TO_SERVE } from '../../accounts/identity/bots/pg-bots.ts';
 
 interface BotsOptions extends ServiceOptions {
   readonly identity: IdentityService;
 }
 
-/** Has a row if a bot has a callback URL or an incoming webhook. */
-const BOTS_TO_SERVE = `(select from bot_urls join users using (user_id) where suspended_at is null and not ${CREATOR_HAS_LEFT}
-  union all select from bot_tokens join sessions using (session_id)
-    where conversation_id is not null and revoked_at is null) as bots`;
 const STOP_MS = 1_000;
 const DEADLINE_MS = 10_000;
 const ANSWER_BYTES_MAX = 64 * 1024;

@@ -24,6 +24,7 @@ import type { NameEncryption } from '../users/name-encryption.ts';
 import { ACCOUNT_COLUMNS, toAccount } from '../users/pg-accounts.ts';
 import { PgAppUserIndex, selectNonce } from './pg-app-user-index.ts';
 import { SESSION_COLUMNS, toSession } from '../sessions/pg-sessions.ts';
+import { buildIsDeleted } from '../../applications/application-table.ts';
 
 /**
  * PostgreSQL plans an unnamed statement on every call. A plan cached while the table was small would compare each row
@@ -39,8 +40,6 @@ const LOCK: Statement = {
   name: UNNAMED,
   text: `${FIND.text} order by external_key for no key update`,
 };
-/** A node can take two seconds to notice that an application was deleted. */
-const DELETED_APPLICATIONS = 'select from applications where deleted_at is not null';
 const PROFILE_ARRAYS =
   '$1::uuid[], $2::bytea[], $3::bytea[], $4::timestamptz[], $5::boolean[], $6::text[]';
 const PROFILE_FIELDS = 'id, names, profile, at, is_disabled, hashes';
@@ -55,7 +54,7 @@ const INSERT: Statement = {
       hashes::integer[], ${selectNonce('profile')}
     from unnest(${PROFILE_ARRAYS}, $7::bytea[], $8::bytea[])
       as given (${PROFILE_FIELDS}, external_key, username_key)
-    where not exists (${DELETED_APPLICATIONS} and application_id = $9)
+    where not ${buildIsDeleted('$9')}
     order by external_key on conflict do nothing returning user_id`,
 };
 const UPDATE: Statement = {
@@ -68,7 +67,7 @@ const UPDATE: Statement = {
 };
 const selectEnabled = (application: string): string => `select 1 from users
     where user_id = $1 and external_sealed is not null and suspended_at is null
-      and not exists (${DELETED_APPLICATIONS} and application_id = ${application})`;
+      and not ${buildIsDeleted(application)}`;
 /** The lock orders a sign-in relative to other sign-ins, and to disabling or deleting the user. */
 const LOCK_ENABLED: Statement = {
   name: 'app_users_lock_enabled',

@@ -69,6 +69,10 @@ const LIVE_TOKENS = `bot_tokens t join sessions s using (session_id)
 /** The tokens whose creator is not yet known, or has left since their last use. */
 export const DUE_BOT_TOKENS: string = `${LIVE_TOKENS}
   and (attributed_at is null or (is_disconnected is not true and ${CREATOR_HAS_LEFT}))`;
+/** Has a row if a bot has a callback URL or an incoming webhook. */
+export const BOTS_TO_SERVE: string = `(select from bot_urls join users using (user_id) where suspended_at is null and not ${CREATOR_HAS_LEFT}
+  union all select from bot_tokens join sessions using (session_id)
+    where conversation_id is not null and revoked_at is null) as bots`;
 /** A subquery with one row for each suspended token and URL. */
 export const BOT_SUSPENSIONS: string = `(select c.user_id, ${SUSPENDED_AT} as suspended_at from (
     select t.user_id, created_by, attributed_at from ${LIVE_TOKENS}

@@ -1,6 +1,6 @@
 /** Erases accounts from PostgreSQL and keeps a record of each erasure. */
 import type { OnDisabled } from '../ports.ts';
-import { encodeUuid, type UserId } from '../../../../core/ids.ts';
+import { type UserId } from '../../../../core/ids.ts';
 import {
   PROFILE_PART,
   TRACES_AGAIN_MS,
@@ -32,6 +32,7 @@ import { createTableQueue, type QueueTable } from '../../../../platform/jobs/tab
 import type { NameEncryption } from '../users/name-encryption.ts';
 import { MIGRATIONS } from '../../../../platform/database/shared-schema.ts';
 import type { DeclaredTables } from '../../../../platform/service/table-rules.ts';
+import { discardUploads } from '../../../media/file-privacy.ts';
 
 const COLUMNS =
   'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at, is_spammer' as const;
@@ -75,6 +76,13 @@ const LIST: Statement = {
     order by asked_at desc, user_id desc limit $2`,
   isRead: true,
 };
+export const DUE_ERASURES = 'erasures where due_at <= now()';
+/** Selects `user_id` and `messages` for the erased users among the UUIDs in `$1`. */
+export const FIND_ERASED: Statement = {
+  name: 'erasures_find_all',
+  text: 'select user_id, messages from erasures where user_id = any($1::uuid[])',
+  isRead: true,
+};
 const QUEUE: QueueTable = {
   table: 'erasures',
   key: ['user_id'],
@@ -91,18 +99,6 @@ const HELD_NAMES: Statement = {
     where user_id = any($1::uuid[]) and kind = 'deleted'`,
   isRead: true,
 };
-
-const RELEASE_FILES: Statement = {
-  name: 'erasures_release_files',
-  text: `delete from media_uses where conversation_id = $1
-    and ($2::bigint is null or sequence = $2 or named_by = $3::uuid)`,
-};
-/** The media service deletes the files' contents within a minute, unless they are under a legal hold. */
-const DISCARD_FILES = `with gone as (update media m
-  set state = 'gone', sha256 = case when state <> 'uploading' then sha256 end
-  where uploader_id = $1 and state <> 'gone'
-    and not exists (select 1 from media_uses u where u.media_id = m.media_id) returning 1)
-  select count(*) as count from gone`;
 
 /**
  * Every table that holds user data references the user's row with a cascading delete. Sessions are excluded, because
@@ -209,15 +205,6 @@ export class PgErasures implements ErasureStore {
     return (await this.#database.query(LIST, [behind, limit])).map(toErasure);
   }
 
-  /** Releases the files of the deleted message, or of the whole conversation if no message is given. */
-  async releaseFiles(
-    conversation: Uint8Array,
-    message?: { readonly sequence: number; readonly clientMessageId: string },
-  ): Promise<void> {
-    const values = [message?.sequence ?? null, message?.clientMessageId || null];
-    await this.#database.query(RELEASE_FILES, [encodeUuid(conversation), ...values]);
-  }
-
   async findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]> {
     const rows = await this.#database.query(HELD_NAMES, [userIds.map((id) => toUuid('usr', id))]);
     return rows.flatMap((row) => {
@@ -238,8 +225,7 @@ export class PgErasures implements ErasureStore {
         { what: PROFILE_PART, count: await this.#anonymizeUser(session, user, keepsName) },
       ];
       await session.run(DELETE_INVITES, [user]);
-      const [files = {}] = await session.run(DISCARD_FILES, [user]);
-      parts.push({ what: 'files', count: readNumber(files, 'count') });
+      parts.push({ what: 'files', count: await discardUploads(session, userId) });
       for (const { name, owner } of await session.run(BELONGINGS))
         parts.push(await deleteUserRows(session, { name, owner }, user));
       parts.push(...(await runErasureSteps(session, this.#tables, userId)));

@@ -9,6 +9,7 @@ import type { Database, Row, Statement } from '../../../../platform/database/dat
 import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readText, readTime, toUuid } from '../../../../platform/database/rows.ts';
 import { HAS_UNACCEPTED_ROLLBACK } from '../../../../platform/database/unaccepted-rollback.ts';
+import { holdFiles } from '../../../media/file-privacy.ts';
 
 const ADD: Statement = {
   name: 'holds_add',
@@ -24,20 +25,12 @@ const LIST: Statement = {
   text: 'select held_id, kind, sealed, added_at from holds order by added_at, held_id',
   isRead: true,
 };
+/** Has a row if a hold exists, or if a shard has ever received one. */
+export const USED_HOLDS = '(select from holds union all select from hold_shards) as used';
 const IDS = 'select held_id from holds order by held_id';
 const HELD: Statement = { name: 'holds_ids', text: IDS, isRead: true };
 const SHARD_DIGESTS = `select shard, digest, ${HAS_UNACCEPTED_ROLLBACK} as is_rolled_back from hold_shards`;
 const SHARDS: Statement = { name: 'holds_shards', text: SHARD_DIGESTS, isRead: true };
-const HOLD_FILES: Statement = {
-  name: 'holds_files',
-  text: `update media m set held = not held where held <> (m.uploader_id = any($1::uuid[]) or exists (
-    select 1 from media_uses u where u.media_id = m.media_id and u.conversation_id = any($2::uuid[])))`,
-};
-
-const FREE_FILES: Statement = {
-  name: 'holds_free_files',
-  text: 'update media set held = false where held',
-};
 
 /** An arbitrary lock ID that is not used by any other lock. */
 const NOTIFY_LOCK = 7_237_041_513;
@@ -98,15 +91,8 @@ export class PgHolds implements HoldStore {
     });
   }
 
-  async holdFiles(users: readonly string[], conversations: readonly string[]): Promise<void> {
-    if (users.length + conversations.length === 0) {
-      await this.#database.query(FREE_FILES, []);
-      return;
-    }
-    await this.#database.query(HOLD_FILES, [
-      users.map((id) => toUuid('usr', id)),
-      conversations.map((id) => toUuid('cnv', id)),
-    ]);
+  holdFiles(users: readonly string[], conversations: readonly string[]): Promise<void> {
+    return holdFiles(this.#database, users, conversations);
   }
 
   #toHold(row: Row): HoldRow {

@@ -234,6 +234,9 @@ const FINISH: Statement = {
 };
 const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null,
   old_codes_ended = true, mail_due_at = null, is_confirmed = false`;
+/** Returns the SQL condition that `user` was imported with an email address that has been confirmed. */
+export const buildHasConfirmedEmail = (user: string): string => `exists (
+  select from account_claims c where c.user_id = ${user} and is_confirmed and length(encrypted_email) > 0)`;
 
 export class PgClaims {
   readonly #database: Database;

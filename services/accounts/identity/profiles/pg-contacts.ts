@@ -66,6 +66,7 @@ const PRUNE: Statement = {
   name: 'contacts_prune',
   text: 'delete from contacts where is_over and changed_at < $1 and untold = 0',
 };
+export const LAST_CONTACT_CHANGE = 'select max(changed_at) from contacts';
 
 /**
  * Stores one row for each (user, contact) pair. A removed contact is retained for a while so that devices can sync the

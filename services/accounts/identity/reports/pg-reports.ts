@@ -84,6 +84,7 @@ const PRUNE: Statement = {
 };
 
 type EncryptedFields = Pick<ReportRow, 'userId' | 'conversationId' | 'messages' | 'text'>;
+export const OPEN_REPORTS = 'reports where closed_at is null';
 
 export class PgReports {
   readonly #database: Database;

@@ -23,6 +23,15 @@ export const SUSPENSIONS: string = `(select ${SUSPENDED_AT} as suspended_at from
 export const TOKEN_COLUMNS: string = `token_id, name, scopes, application_id, created_at, revoked_at, created_by,
   attributed_at, last_used_at, ${FOLLOWS_CREATOR} as follows_creator, ${IS_SUSPENDED} as is_suspended`;
 
+/** Takes an application's number and the time, and returns the `token_id` of each token that was active. */
+export const REVOKE_APPLICATION_TOKENS: Statement = {
+  name: 'applications_revoke_tokens',
+  text: `update service_tokens set revoked_at = $2 where application_id = $1 and revoked_at is null
+    returning token_id`,
+};
+export const LAST_TOKEN_REVOCATION = 'select max(revoked_at) from service_tokens';
+export const ACTIVE_TOKENS = 'service_tokens where revoked_at is null';
+
 function select(name: string, condition: string): Statement {
   const text = `select ${TOKEN_COLUMNS} from service_tokens where ${condition}`;
   return { name: `service_tokens_${name}`, text, isRead: true };

@@ -15,6 +15,7 @@ const INSERT_KEYS: Statement = {
     select * from unnest($1::text[], $2::text[], $3::bytea[], $4::text[], $5::timestamptz[])
     on conflict (key_id) do nothing`,
 };
+export const SIGNING_KEY_COUNT = `select count(*) from identity_keys where kind = 'sign'`;
 
 export class PgKeys {
   readonly #database: Database;

@@ -98,6 +98,9 @@ const UNSUBSCRIBE: Statement = {
     select user_id, true from users where user_id = $1 and kind = 'person' for share
     on conflict (user_id) do update set email_off = true`,
 };
+/** Returns the SQL condition that `user` has an email address of their own. */
+export const buildHasEmail = (user: string): string =>
+  `exists (select from user_mails a where a.user_id = ${user})`;
 
 export class PgSignIn {
   readonly imported: PgImportedLinks;

@@ -69,6 +69,9 @@ const PRUNE: Statement = {
   name: 'signup_requests_prune',
   text: 'delete from signup_requests where expires_at < $1',
 };
+/** Returns the source of the requests that still wait for a decision at `time`. */
+export const buildWaitingSignups = (time: string): string =>
+  `signup_requests where not is_rejected and expires_at > ${time}`;
 
 export class PgSignupRequests {
   readonly #database: Database;

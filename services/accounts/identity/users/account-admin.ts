@@ -4,11 +4,12 @@ import { fieldError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { buildAccountRow, usernameTaken } from './accounts.ts';
 import type { PgAccounts } from './pg-accounts.ts';
-import type { PgAdministration, StorageUsage } from './pg-administration.ts';
+import type { PgAdministration } from './pg-administration.ts';
 import { rejectCommonPassword } from '../passwords/common-passwords.ts';
 import { generatePassword } from '../passwords/generate-password.ts';
 import type { AccountRow, PasswordHasher } from '../ports.ts';
 import { checkName, checkPassword, checkUsername } from '../text-rules.ts';
+import type { StorageUsage } from '../../../media/quota.ts';
 
 interface AccountAdminDependencies {
   readonly accounts: PgAccounts;

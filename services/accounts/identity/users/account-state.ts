@@ -13,6 +13,20 @@ export function buildAccountState(user: string): string {
     else 'active' end)`;
 }
 
+/** The SQL condition that any account is linked to the identity provider. */
+export const HAS_SSO_LINKS = 'exists (select from provider_accounts)';
+
+/** Returns the SQL condition that `user` is linked to the identity provider. */
+export function buildHasSsoLink(user: string): string {
+  return `exists (select from provider_accounts p where p.user_id = ${user})`;
+}
+
+/** Like `buildHasSsoLink`, but false if the provider has rejected the user, which is a lock without `limited_since`. */
+export function buildHasAcceptedSsoLink(user: string): string {
+  return `exists (select 1 from provider_accounts p
+    where p.user_id = ${user} and (not p.is_locked or p.limited_since is not null))`;
+}
+
 /** The SSO links of the accounts that are locked, but not disabled. */
 export const LOCKED_LINKS: string = `provider_accounts p where p.is_locked and ${buildAccountState('p.user_id')} = 'locked'`;
 

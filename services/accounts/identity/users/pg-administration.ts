@@ -44,6 +44,8 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+import { readStorageUsage, writeQuota, type StorageUsage } from '../../../media/quota.ts';
+import { APPLICATION_BY_NAME } from '../../applications/application-table.ts';
 
 interface Page {
   readonly after: string;
@@ -85,13 +87,6 @@ export interface UserRecord {
 }
 
 /** How much file storage a user is using. */
-export interface StorageUsage {
-  readonly usedBytes: number;
-  /** Undefined if the user has the default quota. */
-  readonly ownBytesMax: number | undefined;
-  readonly isGuest: boolean;
-}
-
 /** An invite for PARLEY_SIGNUP=invite, without its code. */
 export interface InviteRecord extends InviteDelivery {
   /** A prefix of the code's hash, which identifies the code without revealing it. */
@@ -141,11 +136,6 @@ const BY_EXTERNAL_ID: Statement = {
   text: `select ${USER_COLUMNS} from users where external_key = $1`,
   isRead: true,
 };
-const APPLICATION_BY_NAME: Statement = {
-  name: 'admin_user_application',
-  text: 'select application_id from applications where name = $1 and deleted_at is null',
-  isRead: true,
-};
 const LIST_USERS: Statement = {
   name: 'admin_users_list',
   text: `select ${USER_COLUMNS} from users
@@ -187,23 +177,6 @@ const SET_ROLE: Statement = {
   text: `with ended as (delete from setup_codes where $2::text = 'admin')
     update users set role = $2, updated_at = $3, version = version + 1
     where user_id = $1 and role <> $2 returning user_id`,
-};
-
-const FILE_USE: Statement = {
-  name: 'admin_file_use',
-  text: `select kind, bytes_max,
-      (select coalesce(sum(size_bytes), 0)::bigint from media where uploader_id = $1) as used_bytes
-    from users left join media_quotas using (user_id) where user_id = $1`,
-  isRead: true,
-};
-const SET_QUOTA: Statement = {
-  name: 'admin_quota_set',
-  text: `insert into media_quotas (user_id, bytes_max) values ($1, $2)
-    on conflict (user_id) do update set bytes_max = excluded.bytes_max`,
-};
-const DROP_QUOTA: Statement = {
-  name: 'admin_quota_drop',
-  text: 'delete from media_quotas where user_id = $1',
 };
 
 /** Ids start with a timestamp, so the newest sign-in has the highest id. */
@@ -341,20 +314,13 @@ export class PgAdministration {
     return (await this.#database.query(SET_ROLE, values)).length === 1;
   }
 
-  async getStorageUsage(userId: UserId): Promise<StorageUsage> {
-    const [row = {}] = await this.#database.query(FILE_USE, [toUuid('usr', userId)]);
-    return {
-      usedBytes: readNumber(row, 'used_bytes'),
-      ownBytesMax: row['bytes_max'] === null ? undefined : readNumber(row, 'bytes_max'),
-      isGuest: row['kind'] === 'guest',
-    };
+  getStorageUsage(userId: UserId): Promise<StorageUsage> {
+    return readStorageUsage(this.#database, userId);
   }
 
   /** An undefined value restores the default quota. */
-  async setQuota(userId: UserId, bytesMax: number | undefined): Promise<void> {
-    const user = toUuid('usr', userId);
-    if (bytesMax === undefined) await this.#database.query(DROP_QUOTA, [user]);
-    else await this.#database.query(SET_QUOTA, [user, bytesMax]);
+  setQuota(userId: UserId, bytesMax: number | undefined): Promise<void> {
+    return writeQuota(this.#database, userId, bytesMax);
   }
 
   /** Lists active sessions, most recent sign-in first. */
