@@ -224,7 +224,9 @@ describe('admin authorization over HTTP', () => {
     await time.advance(16 * MINUTE);
     await operators.authorizeOperatorCall({ ...blank, ...admin });
     for (const caller of [person(''), { serviceToken: 'chat' }])
-      await assert.rejects(operators.authorizeOperatorCall({ ...blank, ...caller }));
+      await assert.rejects(operators.authorizeOperatorCall({ ...blank, ...caller }), {
+        code: 'permission_denied',
+      });
     assert.deepEqual(outcomes(), [
       'admin.set-user-role ROLE_REQUIRED',
       'admin.set-user-role SCOPE_REQUIRED',

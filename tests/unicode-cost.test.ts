@@ -18,7 +18,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   normalizeCode,
   normalizeEmail,
   getPasswordForms,
-  checkPassword: (text) => assert.throws(() => checkPassword(text)),
+  checkPassword: (text) => assert.throws(() => checkPassword(text), { reason: 'WEAK_PASSWORD' }),
   findMention: (body) => findMention({ body }, 'usr', ['word'], false),
 };
 

@@ -250,7 +250,7 @@ describe('the scanners', () => {
   it('can stop at a packed list that overruns its message, because the decoder does too', () => {
     const body = Buffer.concat([Buffer.from('12e307820180076adc07', 'hex'), Buffer.alloc(988)]);
     const before = countDecodedFields();
-    assert.throws(() => getCodec(UpdateConversationRequestSchema).decode(body));
+    assert.throws(() => getCodec(UpdateConversationRequestSchema).decode(body), /malformed/);
     assert.equal(countDecodedFields() - before, 3);
   });
 

@@ -156,7 +156,7 @@ describe('a small conversation', () => {
       const cut = { kind: 0, page: 0, user: new Uint8Array(0), value: value.subarray(0, length) };
       const load = (): void => createConversationMachine().load(direct.id, [cut as StateUnit]);
       if (seams.has(length)) load();
-      else assert.throws(load, Error, `cut to ${length}`);
+      else assert.throws(load, { name: /^(InvariantViolation|RangeError)$/ }, `cut to ${length}`);
     }
     const slotless = value.slice();
     slotless[header.length] = 9;

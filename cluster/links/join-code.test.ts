@@ -35,8 +35,9 @@ describe('a join code', () => {
   it('decrypts its payload only with its own secret, which the proof does not reveal', () => {
     const sealed = deriveCipher(CODE.secret).wrap(Buffer.from('the key file'));
     assert.equal(Buffer.from(deriveCipher(CODE.secret).unwrap(sealed)).toString(), 'the key file');
-    assert.throws(() =>
-      deriveCipher(Buffer.from(deriveProof(CODE.secret), 'base64url')).unwrap(sealed),
+    assert.throws(
+      () => deriveCipher(Buffer.from(deriveProof(CODE.secret), 'base64url')).unwrap(sealed),
+      { reason: 'CORRUPT_ENTRY' },
     );
   });
 });

@@ -137,7 +137,7 @@ describe('a bidirectional stream', () => {
     up.send({ id: 1n, hello: {} });
     up.end();
     const stream = createClient(SessionService, transport).connect(up.frames());
-    await assert.rejects(stream[Symbol.asyncIterator]().next());
+    await assert.rejects(stream[Symbol.asyncIterator]().next(), /HTTP 505/);
     const path = 'POST /parley.client.v1.SessionService/Connect';
     const { status, json } = await fixture.request(path, { body: {} });
     assert.deepEqual([status, json['reason']], [505, 'PROTOCOL_UNSUPPORTED']);

@@ -58,7 +58,10 @@ describe('connections to remote stores', () => {
   it('match a range only against addresses inside it', () => {
     const PARLEY_CLEARTEXT_HOSTS = '10.0.0.0/8,fd00::/8';
     load({ PARLEY_CLEARTEXT_HOSTS, PARLEY_KAFKA_URL: 'kafka://10.255.0.1,[fd00::1]' });
-    assert.throws(() => load({ PARLEY_CLEARTEXT_HOSTS, PARLEY_KAFKA_URL: 'kafka://11.0.0.1' }));
+    assert.throws(
+      () => load({ PARLEY_CLEARTEXT_HOSTS, PARLEY_KAFKA_URL: 'kafka://11.0.0.1' }),
+      /cleartext/,
+    );
   });
 
   it('include a database that only PGHOST names, and a name that looks like a loopback address', () => {

@@ -26,7 +26,7 @@ describe('a Kafka URL', () => {
 
   it('can turn on the export of action events', () => {
     assert.equal(parseKafkaUrl('kafka://one?actions=on').withActions, true);
-    assert.throws(() => parseKafkaUrl('kafka://one?actions=yes'));
+    assert.throws(() => parseKafkaUrl('kafka://one?actions=yes'), /invalid Kafka URL/);
   });
 
   it('is rejected if it contains anything else', () => {

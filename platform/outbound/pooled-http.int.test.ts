@@ -150,7 +150,9 @@ describe('the pooled HTTP client', () => {
     process.env = { NODE_USE_ENV_PROXY: '1', HTTPS_PROXY: url };
     try {
       http = new PooledHttp({ followsEnvProxy: true });
-      await assert.rejects(http.post(`https://127.0.0.1:${port}`, {}, ''));
+      await assert.rejects(http.post(`https://127.0.0.1:${port}`, {}, ''), {
+        reason: 'BACKEND_UNAVAILABLE',
+      });
     } finally {
       process.env = env;
     }

@@ -44,7 +44,7 @@ describe('the identity port for gateways', () => {
     for (const [body, privacy] of cases)
       assert.deepEqual((await capturePatchRequest(me, body))[0], { privacy }, JSON.stringify(body));
     assert.deepEqual((await capturePatchRequest(me, { statusText: 'x' }))[0], { statusText: 'x' });
-    await assert.rejects(capturePatchRequest(me, { privacy: { seen: 'none' } }));
+    await assert.rejects(capturePatchRequest(me, { privacy: { seen: 'none' } }), /unknown-field/);
   });
 
   it('treats If-Match: * as matching any version, for users and devices', async () => {

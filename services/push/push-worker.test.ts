@@ -788,7 +788,7 @@ describe('the unread state', () => {
     const save = fixture.unread.save.bind(fixture.unread);
     fixture.unread.save = (states) => save(states).then(rejectUnexpected);
     fixture.write(reader);
-    await assert.rejects(fixture.pass(1_000, [reader]));
+    await assert.rejects(fixture.pass(1_000, [reader]), /asks for nothing/);
     fixture.unread.save = save;
     await fixture.pass(1_000, [reader]);
     await fixture.wait(10);

@@ -74,6 +74,7 @@ describe('running a public server from the console', function () {
     for (const username of ['bot1', 'bot2'])
       await assert.rejects(
         call(`POST ${server.url}/v1/auth/signup`, { username, password: PASSWORD }),
+        /waiting for approval/,
       );
 
     await admin.goto('/#/admin');

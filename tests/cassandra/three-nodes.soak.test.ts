@@ -178,9 +178,10 @@ describe('history in three Cassandra nodes', () => {
     freeze();
     await readAll(archive);
     freeze(0, 1, 2);
-    for (let i = 0; i < 3; i++) await assert.rejects(readAll(archive));
+    for (let i = 0; i < 3; i++)
+      await assert.rejects(readAll(archive), { reason: 'BACKEND_UNAVAILABLE' });
     freeze();
-    await assert.rejects(readAll(archive));
+    await assert.rejects(readAll(archive), { reason: 'BACKEND_UNAVAILABLE' });
     await waitFor(() => succeeds(readAll(archive)), 'the end of the outage', PATIENCE);
   });
 

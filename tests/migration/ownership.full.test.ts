@@ -133,7 +133,7 @@ describe('the owner of a database and a file store', () => {
       status = 404;
       await waitFor(
         async () => {
-          await assert.rejects(ana.create(Buffer.from('more'), PLAIN));
+          await assert.rejects(ana.create(Buffer.from('more'), PLAIN), /UNAVAILABLE/);
           return NO_FILES.test(server.log);
         },
         () => server.log,

@@ -92,6 +92,7 @@ describe('a hung drive', () => {
     const abandoned = new AbortController();
     const download = assert.rejects(
       fetch(new URL(String(url), server.url), { signal: abandoned.signal }),
+      { name: 'AbortError' },
     );
     await waitFor(() => countBlocked() > 0, 'the call to block', WAIT);
     abandoned.abort();

@@ -57,7 +57,7 @@ describe('invitations', () => {
     it('is not stored if its creator was disabled during the call', async () => {
       const { admin, terms, importedId } = server;
       await admin.disable('olga');
-      await assert.rejects(admin.createInvite(1, terms));
+      await assert.rejects(admin.createInvite(1, terms), /no such invite/);
       assert.deepEqual(await admin.claims.createCodes([importedId], terms.creatorId), ['']);
     });
 
@@ -249,7 +249,7 @@ describe('invitations', () => {
         assert.equal(await logIn(second, PASSWORD, 'nine'), 'zoe');
         await guess(first, 10, CLIENT_ORIGIN.address);
         assert.equal(await logIn(second, PASSWORD, CLIENT_ORIGIN.address), 'LOGIN_FAILED');
-        await assert.rejects(server.signUp('zoe'));
+        await assert.rejects(server.signUp('zoe'), { reason: /USERNAME_TAKEN|RATE_LIMITED/ });
         for (let i = 0; i < 8; i++) await guess(first, 10, `host ${i}`);
         assert.equal(await logIn(second, PASSWORD, 'after 99'), 'zoe');
         await guess(first, 1);

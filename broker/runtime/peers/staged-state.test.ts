@@ -122,6 +122,6 @@ describe('staged state', () => {
   it('rejects a part that could not be copied into place', () => {
     const key = stagedRange(0).gte;
     assert.throws(() => checkPart(encodeEntries([{ key, value: key }])), /does not belong/);
-    assert.throws(() => checkPart(encodeEntries(PARTS[0] ?? []).subarray(0, -1)));
+    assert.throws(() => checkPart(encodeEntries(PARTS[0] ?? []).subarray(0, -1)), /read-past-end/);
   });
 });

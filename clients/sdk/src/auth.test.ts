@@ -267,7 +267,7 @@ describe('auth', () => {
     const { server, auth } = setUpAuth();
     const entry = { invitation: 'http://x/join/abc', displayName: 'Dora' };
     server.rejection = 'BACKEND_UNAVAILABLE';
-    await assert.rejects(auth.joinAsGuest(entry));
+    await assert.rejects(auth.joinAsGuest(entry), { reason: 'BACKEND_UNAVAILABLE' });
     server.rejection = undefined;
     await auth.joinAsGuest(entry);
     const [first, second] = server.requests.filter(({ path }) => path === '/v1/auth/guest');

@@ -137,7 +137,9 @@ export function testStoreContract(make: (name: string) => StorePort): void {
     // Wiping the data does not allow previous owners to write again.
     await store.wipe('own');
     await store.wipe('cache');
-    await assert.rejects(store.writeOwn([{ table: 'drafts', key: ['a'], value: 2 }], first));
+    await assert.rejects(store.writeOwn([{ table: 'drafts', key: ['a'], value: 2 }], first), {
+      reason: 'FENCED',
+    });
     await store.writeOwn([{ table: 'drafts', key: ['a'], value: 4 }], second);
     assert.ok((await store.claim()) > second);
   });

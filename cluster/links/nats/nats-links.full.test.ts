@@ -246,7 +246,10 @@ describe('Links over NATS', () => {
       const [url = ''] = urls;
       const access = createNatsAccess(urls, GATEWAY, secret);
       const foreign = await createNodeCertificates(new Uint8Array(32), REAL_CLOCK);
-      await assert.rejects(connectNats(url, access, { ...foreign, ca: certificates.ca }));
+      await assert.rejects(
+        connectNats(url, access, { ...foreign, ca: certificates.ca }),
+        /certificate|unknown ca/,
+      );
       await assert.rejects(
         connectNats(url, access, { ...certificates, ca: foreign.ca }),
         /certificate/,

@@ -87,7 +87,7 @@ describe('a resume across regions', () => {
     }));
     const routines = Array.from({ length: 30 }, () => prefetch(createCaller(), context, cursors));
     assert.equal(routines.filter((routine) => routine.next().done === false).length, 20);
-    assert.throws(() => routines[0]?.throw(new Error('unavailable')));
+    assert.throws(() => routines[0]?.throw(new Error('unavailable')), /unavailable/);
     assert.equal(prefetch(createCaller(), context, cursors).next().done, false);
   });
 });

@@ -14,7 +14,7 @@ async function runPolls(horizons: readonly number[], failAt = -1): Promise<unkno
       received.push(horizon);
       return i === failAt ? Promise.reject(new Error('unavailable')) : Promise.resolve();
     });
-    await (i === failAt ? assert.rejects(polling) : polling);
+    await (i === failAt ? assert.rejects(polling, /unavailable/) : polling);
     await clock.advance(1000);
   }
   return received;

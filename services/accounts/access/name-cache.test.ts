@@ -17,7 +17,7 @@ describe('the name cache', () => {
       { monotonicMs: () => 0 },
     );
     const read = async (): Promise<unknown> => (await cache.get([userId]))[0]?.username;
-    await assert.rejects(read());
+    await assert.rejects(read(), /Failed/);
     const early = [read(), read()];
     cache.invalidate(userId);
     assert.deepEqual(await Promise.all(early), ['old', 'old']);

@@ -57,7 +57,7 @@ describe("a node's application directory", () => {
   it('outlasts an outage, and drops the changes that a failover lost', async () => {
     const { directory, state } = await open(toRow(7, 5));
     state.isDown = true;
-    await assert.rejects(directory.refresh());
+    await assert.rejects(directory.refresh(), /down/);
     assert.equal((await directory.find(7))?.id, 7);
     Object.assign(state, { isDown: false, rows: [toRow(8, 6)] });
     await directory.refresh();

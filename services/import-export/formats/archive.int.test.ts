@@ -63,7 +63,7 @@ describe('an archive', () => {
         ],
       );
       assert.equal(await readText(await archive.open('general/2020-01-01.json')), '[1]');
-      await assert.rejects(archive.open('missing.json'));
+      await assert.rejects(archive.open('missing.json'), /is not in the archive/);
       archive.close();
     }
   });

@@ -44,7 +44,10 @@ describe('a zip in the file store', () => {
     const sizeAt = zip.lastIndexOf('PK\u0001\u0002') + 24;
     for (const declared of [0, 4999, 5001]) {
       zip.writeUInt32LE(declared, sizeAt);
-      await assert.rejects(buffer(await (await openStored(zip)).open('0')));
+      await assert.rejects(
+        buffer(await (await openStored(zip)).open('0')),
+        /shorter than declared|too many bytes|Buffer larger than/,
+      );
     }
   });
 });

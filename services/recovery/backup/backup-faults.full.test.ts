@@ -335,7 +335,7 @@ describe('damage at a backup destination', () => {
     const older = await backUp(NOW);
     const pruned = await backUp(NOW + MINUTE);
     failing.add(`write backups/${toBackupId(NOW + DAY)}.json`);
-    await assert.rejects(backUp(NOW + DAY));
+    await assert.rejects(backUp(NOW + DAY), { reason: 'BACKEND_UNAVAILABLE' });
     assert.deepEqual(await open().listDamagedAfter(older), []);
     failing.add('write backups/newest.record');
     await backUp(NOW + 2 * DAY, [], { isReleased: true });

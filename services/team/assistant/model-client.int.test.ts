@@ -87,7 +87,9 @@ describe('the model client', () => {
   it('does not retry a canceled request', async () => {
     failFirst(1, 429, { 'retry-after': '9' });
     const canceled = new AbortController();
-    const failure = assert.rejects(complete(undefined, canceled.signal));
+    const failure = assert.rejects(complete(undefined, canceled.signal), {
+      reason: 'BACKEND_UNAVAILABLE',
+    });
     await waitFor(() => model.requestCount === 1 && model.openCount === 0, 'the rejection');
     canceled.abort();
     await failure;

@@ -169,7 +169,7 @@ describe('identity on PostgreSQL', () => {
         fixture.target,
         'alter table users add constraint nobody check (false)',
       );
-      await assert.rejects(invite.identity.signUp(request, CLIENT_ORIGIN));
+      await assert.rejects(invite.identity.signUp(request, CLIENT_ORIGIN), /23514/);
       await fixture.bench.query(fixture.target, 'alter table users drop constraint nobody');
       const ann = (await invite.identity.signUp(request, CLIENT_ORIGIN)).user.userId;
       const hash = new Uint8Array(32).fill(9);

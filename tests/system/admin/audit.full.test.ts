@@ -126,12 +126,14 @@ describe('the audit log', () => {
     const { tokens } = await fresh.signUp('ana');
     const caller = toCaller(tokens);
     const wrong = (username: string): Promise<unknown> =>
-      assert.rejects(identity.logIn({ username, password: 'hunter22hunter22' }, CLIENT_ORIGIN));
+      assert.rejects(identity.logIn({ username, password: 'hunter22hunter22' }, CLIENT_ORIGIN), {
+        reason: 'LOGIN_FAILED',
+      });
     await wrong(' Ana');
     await wrong('hunter22');
     const change = (oldPassword: string): Promise<unknown> =>
       identity.changePassword(caller, { oldPassword, newPassword: 'another good one' });
-    await assert.rejects(change('not this one'));
+    await assert.rejects(change('not this one'), { reason: 'LOGIN_FAILED' });
     await change(PASSWORD);
     await identity.revokeSession(caller, 'current');
     await identity.removeDevice(caller, tokens.deviceId);

@@ -232,7 +232,7 @@ describe('spam protection', () => {
     await runSql('alter table spam_counts rename to hidden');
     try {
       await sendBoth();
-      await assert.rejects(user.send(`direct:${getPerson(1).userId}`));
+      await assert.rejects(user.send(`direct:${getPerson(1).userId}`), /42P01/);
     } finally {
       await runSql('alter table hidden rename to spam_counts');
     }

@@ -224,8 +224,8 @@ describe("an application's permissions", function () {
     const { conversationId } = await createDirect();
     await buyer.send(seller.direct);
     await shop.backend.call(`DELETE conversations/parley:${conversationId}`);
-    await assert.rejects(buyer.send(seller.direct));
-    await assert.rejects(seller.send(buyer.direct));
+    await assert.rejects(buyer.send(seller.direct), { reason: 'NOT_A_MEMBER' });
+    await assert.rejects(seller.send(buyer.direct), { reason: 'NOT_A_MEMBER' });
     assert.deepEqual(await buyer.call('Presence.Get', { userIds: [seller.userId] }), {});
   });
 

@@ -68,7 +68,10 @@ describe('storage totals', () => {
       const app = await (name === 'shop' ? fixture.createApplication(name) : fixture.openBuiltIn());
       await admin.updateApplication({ name, storage: '10 MB' });
       await app.grant('upload');
-      await assert.rejects(app.backend.call('PATCH application', { storage: '1 GB' }));
+      await assert.rejects(
+        app.backend.call('PATCH application', { storage: '1 GB' }),
+        /UNKNOWN_FIELD/,
+      );
       const [ann, bob] = [await app.signIn('ann'), await app.signIn('bob')];
       const { media } = await reserve(ann, 9);
       await assert.rejects(reserve(bob, 2), /exceeds the application’s storage total/);

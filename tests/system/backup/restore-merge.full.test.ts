@@ -380,7 +380,7 @@ describe('accounts and files in backups and restores', () => {
     assert.deepEqual((await restore(base, { plan })).returnedAccounts, notices.returnedAccounts);
 
     assert.equal((await restore(base, { plan, eraseAgain: true })).erasedAgain?.count, 3);
-    await assert.rejects(logIn('late'));
+    await assert.rejects(logIn('late'), { reason: 'LOGIN_FAILED' });
     const stages = [early, brief, late].map(
       async ({ userId }) => (await live.stores.erasures.find(userId))?.stage,
     );
@@ -814,7 +814,7 @@ describe('accounts and files in backups and restores', () => {
       await backups.storage.remove(getPartPath(accounts[0] ?? ''));
       assert.equal((await restore(newer, { isPointInTime: false })).damagedBackups?.count, i + 1);
       assert.equal(await logIn('ana', NEW_PASSWORD), ana.userId);
-      await assert.rejects(logIn('bob'));
+      await assert.rejects(logIn('bob'), { reason: 'LOGIN_FAILED' });
     }
     await loseEverything();
     await assert.rejects(restore(newer), /neither parity nor an older backup/);

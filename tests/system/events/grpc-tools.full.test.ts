@@ -214,7 +214,7 @@ describe('standard gRPC tools', () => {
     await issue('server', 'second');
     await waitFor(() => isAdmitted('second'), 'the renewed certificates');
     assert.deepEqual(await Promise.all([isAdmitted('first'), isAdmitted()]), [false, false]);
-    await assert.rejects(connectHealth('grpc').check({}));
+    await assert.rejects(connectHealth('grpc').check({}), { name: 'ConnectError' });
     assert.match(
       await (await fetch(`${server.url}/metrics`)).text(),
       /certificate_end.*PARLEY_GRPC_TLS_CERT_FILE/,

@@ -118,7 +118,7 @@ describe('files in React Native', () => {
     await open('expired', { expireAfterMs: 3_000 });
     await waitFor(() => countCached(bo) === 1 && countCached(ana) === 2, 'the removals');
     assert.ok(bo.hasOnDisk('secret of kept'));
-    await assert.rejects(bo.files.open(deleted.file, deleted.place));
+    await assert.rejects(bo.files.open(deleted.file, deleted.place), { reason: 'MEDIA_UNKNOWN' });
 
     await goOffline(ana);
     getChat(ana, bo).send({}, { files: [await ana.attach(Buffer.from('secret unsent'))] });

@@ -60,15 +60,18 @@ describe('groups of accounts', () => {
     const first = await groups.createPackage(bo.account, END_MS);
     const second = await groups.createPackage(bo.account, END_MS);
     const both = [first.open, second.open];
-    await assert.rejects(groups.create(ana.account, randomBytes(16), both));
+    await assert.rejects(groups.create(ana.account, randomBytes(16), both), /the same client/);
     const { group, welcome } = await groups.create(ana.account, randomBytes(16), [first.open]);
-    await assert.rejects(groups.change(group, { add: [second.open], remove: [] }));
+    await assert.rejects(
+      groups.change(group, { add: [second.open], remove: [] }),
+      /already in the group/,
+    );
     const joined = await groups.join(bo.account, welcome, first.keys);
     const { commit } = await groups.change(group, { add: [], remove: [] });
     const other = await groups.create(ana.account, randomBytes(16), [second.open]);
-    await assert.rejects(groups.follow(other.group, commit));
+    await assert.rejects(groups.follow(other.group, commit), /verify membership/);
     commit[commit.length - 1] = (commit.at(-1) ?? 0) ^ 1;
-    await assert.rejects(groups.follow(joined, commit));
+    await assert.rejects(groups.follow(joined, commit), /verify membership/);
   });
 
   it('rejects a member’s commit that has no new secret, changes more than membership, or changes a key', async () => {
@@ -237,6 +240,9 @@ async function simulateGroup(groups: Groups, seed: number): Promise<void> {
     }
     if (all.filter(({ group }) => group !== undefined).length < 2) continue;
     const after = await groups.change(maker.group, { add: [], remove: [] });
-    for (const [, group] of late) await assert.rejects(groups.follow(group, after.commit));
+    for (const [, group] of late)
+      await assert.rejects(groups.follow(group, after.commit), {
+        name: /^(CryptoVerification|Validation)Error$/,
+      });
   }
 }

@@ -53,11 +53,13 @@ describe('an encrypted message', () => {
       { senderUserId: 'usr_bob' },
       { clientMessageId: '00000000-38a3-4741-bed1-6bfb85331ecc' },
     ])
-      await assert.rejects(seal.open(sealed, { ...ENVELOPE, ...change }, keys));
+      await assert.rejects(seal.open(sealed, { ...ENVELOPE, ...change }, keys), {
+        name: 'OperationError',
+      });
     // Bob is also a member and has the group secret.
     const forged = await seal.seal(HELLO, ENVELOPE, { ...own, privateKey: bob.privateKey });
-    await assert.rejects(seal.open(forged, ENVELOPE, keys));
+    await assert.rejects(seal.open(forged, ENVELOPE, keys), /invalid signature/);
     sealed[40] = (sealed[40] ?? 0) ^ 1;
-    await assert.rejects(seal.open(sealed, ENVELOPE, keys));
+    await assert.rejects(seal.open(sealed, ENVELOPE, keys), { name: 'OperationError' });
   });
 });

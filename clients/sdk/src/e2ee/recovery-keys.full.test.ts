@@ -64,7 +64,7 @@ function interrupt(
 
 /** `approve` checks the vault before it rejects an unknown code. */
 async function checkKeys({ e2ee }: E2eeDevice): Promise<void> {
-  await assert.rejects(e2ee.approve(e2ee.newLinkCode()));
+  await assert.rejects(e2ee.approve(e2ee.newLinkCode()), /matches none of your devices/);
 }
 
 describe('a recovery key', () => {
@@ -223,7 +223,7 @@ describe('a recovery key', () => {
       const interrupted = interrupt(phone, how, ({ name }) => name === entry);
       const creating = phone.e2ee.newRecoveryCode();
       if (how === 'crash') await interrupted.then(() => phone.start());
-      else await assert.rejects(creating);
+      else await assert.rejects(creating, { reason: 'COMMIT_UNKNOWN' });
       await phone.until(() => phone.e2ee.state.get().recoveryProblem !== undefined);
       await checkKeys(laptop);
       for (const { e2ee } of [phone, laptop]) assert.deepEqual(e2ee.state.get(), INVALIDATED);
@@ -236,7 +236,7 @@ describe('a recovery key', () => {
       if (request.name === 'recovery') throw new ClientError('BACKEND_UNAVAILABLE', 'lost');
       return call(user, device, method, request);
     };
-    await assert.rejects(phone.e2ee.newRecoveryCode());
+    await assert.rejects(phone.e2ee.newRecoveryCode(), { reason: 'BACKEND_UNAVAILABLE' });
     await checkKeys(phone);
     assert.deepEqual(phone.e2ee.state.get(), VALID);
     assert.deepEqual(await readTexts(await recover()), ['before']);

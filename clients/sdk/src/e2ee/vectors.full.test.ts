@@ -91,7 +91,7 @@ describe('the public MLS test vectors', () => {
       const context = { groupId: fromHex(id), treeHash: fromHex(root ?? '') };
       await checkTree(decoded, context, suite);
       const other = { groupId: fromHex(`00${id}`), treeHash: fromHex(id) };
-      await assert.rejects(checkTree(decoded, other, suite));
+      await assert.rejects(checkTree(decoded, other, suite), /invalid group data/);
     }
   });
 

@@ -206,7 +206,7 @@ describe('downloads', () => {
     const file = await store.add(bytes);
     const { fault, onProgress } = after(MIB + 500, (response) => response.destroy());
     store.faults.push(fault, ...Array.from({ length: 20 }, () => cut));
-    await assert.rejects(files.open(file, PLACE, { onProgress }));
+    await assert.rejects(files.open(file, PLACE, { onProgress }), /download was interrupted/);
     store.faults.length = 0;
     await assertBytes(files.open(file, PLACE), bytes);
     assert.equal(store.requests.at(-1)?.from, MIB + 16);

@@ -88,7 +88,7 @@ describe('IndexedDB store', () => {
     await files.put('key', []);
     for (const call of used.mock.calls) (call.this as IDBDatabase).close();
     used.mock.restore();
-    await assert.rejects(store.readOwn('outbox', under()));
+    await assert.rejects(store.readOwn('outbox', under()), { name: 'InvalidStateError' });
     await store.open();
     await store.writeOwn([{ table: 'outbox', key: [1], value: 'text' }], fence);
     assert.deepEqual(await files.get('key'), []);
@@ -99,7 +99,7 @@ describe('IndexedDB store', () => {
     const store = indexedDbStore('closed');
     await store.open();
     await store.close();
-    await assert.rejects(store.readCache('meta', under()));
+    await assert.rejects(store.readCache('meta', under()), { name: 'InvalidStateError' });
     await store.open();
     assert.deepEqual(await store.readCache('meta', under()), []);
     await store.close();

@@ -58,7 +58,9 @@ describe('sign-in steps', () => {
       rules: {},
     } as unknown as ConstructorParameters<typeof SignIn>[0]);
     const request = { ticket: 'ticket', returnedUrl: '', inviteCode: '', code: '1', passkey: '' };
-    await assert.rejects(signIn.continueSignIn(request, { address: '203.0.113.7' }));
+    await assert.rejects(signIn.continueSignIn(request, { address: '203.0.113.7' }), {
+      reason: 'CODE_WRONG',
+    });
     assert.deepEqual(
       noted.map(({ act, about, outcome }) => [act, about, outcome]),
       [['sign-in.failed', row.userId, 'CODE_WRONG']],

@@ -161,7 +161,9 @@ describe('signing in', () => {
     for (const username of ['Ann', 'ANN', 'ann ', ' ann\n'])
       await fixture.accounts.logIn({ username, password: 'right password' }, ORIGIN);
     for (const username of ['ANN', 'ann', 'Ann', 'ann ', 'aNn'])
-      await assert.rejects(fixture.accounts.logIn({ username, password: 'wrong' }, ORIGIN));
+      await assert.rejects(fixture.accounts.logIn({ username, password: 'wrong' }, ORIGIN), {
+        reason: 'LOGIN_FAILED',
+      });
     const sixth = fixture.accounts.logIn({ username: 'anN', password: 'right password' }, ORIGIN);
     await assert.rejects(sixth, { reason: 'RATE_LIMITED' }, 'all of them are one name to guessers');
   });
@@ -289,7 +291,9 @@ describe('signing in', () => {
           ORIGIN,
         ),
     ];
-    for (const guess of guesses) for (let i = 0; i < 5; i++) await assert.rejects(guess());
+    for (const guess of guesses)
+      for (let i = 0; i < 5; i++)
+        await assert.rejects(guess(), { reason: /LOGIN_FAILED|RATE_LIMITED/ });
     fixture.row = { ...fixture.row, username: 'renamed' };
     for (const guess of guesses) await assert.rejects(guess(), { reason: 'RATE_LIMITED' });
   });

@@ -256,7 +256,10 @@ describe('a later import whose export lacks a message', () => {
       const [a, b, c] = abc();
       await server.import(toSlack({ c: [a, b, c] }));
       const channels = [{ id: 'c', name: 'c', members: ['ann'] }];
-      await assert.rejects(server.run(toSlack({ c: [c] }, { 'channels.json': channels })));
+      await assert.rejects(
+        server.run(toSlack({ c: [c] }, { 'channels.json': channels })),
+        /must choose whether to keep or delete/,
+      );
       assert.deepEqual(await server.listMembers('c'), PEOPLE);
     });
 

@@ -49,7 +49,10 @@ describe('signing devices out permanently', () => {
     assert.deepEqual(await removeDevices({ devices, sessions, ended: SESSIONS.slice(2) }), [
       'lost',
     ]);
-    await assert.rejects(removeDevices({ devices, sessions, ended: SESSIONS.slice(2, 4) }));
+    await assert.rejects(
+      removeDevices({ devices, sessions, ended: SESSIONS.slice(2, 4) }),
+      /no network/,
+    );
     const older = SESSIONS.slice(1, 2);
     assert.deepEqual(await removeDevices({ devices, sessions, ended: older }), []);
   });

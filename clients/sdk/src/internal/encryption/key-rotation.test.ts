@@ -16,7 +16,7 @@ describe('an interrupted key change', () => {
       if (!isUp) throw new Error('away');
     };
     const endToEnd = { changeKeys: change } as EndToEnd;
-    await assert.rejects(rotateKeys(endToEnd, storage, 'usr_ana'));
+    await assert.rejects(rotateKeys(endToEnd, storage, 'usr_ana'), /away/);
     assert.deepEqual(
       [isRotationPending(storage, 'usr_ana'), isRotationPending(storage, 'usr_bo')],
       [true, false],
