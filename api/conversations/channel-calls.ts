@@ -10,14 +10,13 @@ import type { Caller, Commit } from '../methods/caller.ts';
 import { requireDirectoryAccess, searchDirectory } from './channel-directory.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { commandHeader, getConversation } from './conversation-calls.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField, checkCount } from '../validation/field-errors.ts';
 import { NAME_CODE_POINTS_MAX } from '../validation/limits.ts';
-import { queryAll, rawQuery, runCommand, type Routine } from '../routines/routine.ts';
+import { callChannels, queryAll, rawQuery, runCommand, type Routine } from '../routines/routine.ts';
 import { fromBase64Url, toBase64Url } from '../sync/sync-token.ts';
 import { checkText } from '../validation/text-rules.ts';
 import { toReply, type Handlers, type Reply } from '../routines/handler.ts';
-import { hasServerAdminRights, recordOverride } from '../roles/server-admins.ts';
+import { recordOverride } from '../roles/server-admins.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 100;
@@ -29,12 +28,10 @@ export const CHANNEL_HANDLERS = {
   'Channels.Join': joinChannel,
 } satisfies Partial<Handlers>;
 
-/** Returns the channel's raw ID. Throws if the caller or the channel's shard cannot use channels. */
+/** Returns the channel's raw ID. Throws if the caller cannot use channels. */
 function* resolveChannel(conversationId: string, caller: Caller): Routine<Uint8Array> {
   yield* requireDirectoryAccess(caller);
-  const key = parseId('cnv', conversationId, 'conversationId');
-  yield* requireFeatureLevel(key, caller, LEVEL.hardening);
-  return key;
+  return parseId('cnv', conversationId, 'conversationId');
 }
 
 function* previewChannel(
@@ -64,7 +61,7 @@ function* commitJoin(key: Uint8Array, caller: Caller): Routine<Commit> {
   } catch (error) {
     const { reason } = error instanceof ParleyError ? error : {};
     if (reason !== 'CONVERSATION_CLOSED' && reason !== 'NOT_A_MEMBER') throw error;
-    if (!(yield* hasServerAdminRights(key, caller.userId))) throw error;
+    if (!(yield* callChannels('isServerAdmin', caller.userId))) throw error;
   }
   yield* recordOverride(encodeId('cnv', key), caller, 'join');
   return yield* runCommand(markServerAdmin(encode(), true));

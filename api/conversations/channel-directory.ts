@@ -55,25 +55,15 @@ function* searchShards(
   const all = Array.from({ length: shardCount }, (_, shard) => shard);
   // With no shard left, the queries fail with the cause.
   const queried = skipped.size < shardCount ? all.filter((shard) => !skipped.has(shard)) : all;
-  try {
-    const answers = yield* queryAll(
-      queried.map((shard) => {
-        // The last two bytes of a key select its shard.
-        const key = new Uint8Array(ID_BYTES);
-        key.set([shard >>> 8, shard & 255], ID_BYTES - 2);
-        return { method: 'Link.Channels', key, caller, request: { ...search, shard } };
-      }),
-    );
-    return answers
-      .flatMap(({ matches }) => matches)
-      .sort((a, b) => (a.position < b.position ? -1 : 1));
-  } catch (error) {
-    const isOld = error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED';
-    throw isOld
-      ? new ParleyError(
-          'FEATURE_DISABLED',
-          'channels are unavailable until your admin finishes the upgrade',
-        )
-      : error;
-  }
+  const answers = yield* queryAll(
+    queried.map((shard) => {
+      // The last two bytes of a key select its shard.
+      const key = new Uint8Array(ID_BYTES);
+      key.set([shard >>> 8, shard & 255], ID_BYTES - 2);
+      return { method: 'Link.Channels', key, caller, request: { ...search, shard } };
+    }),
+  );
+  return answers
+    .flatMap(({ matches }) => matches)
+    .sort((a, b) => (a.position < b.position ? -1 : 1));
 }

@@ -3,7 +3,6 @@ import { markServerAdmin, type UpdateConversationCommand } from '../../core/comm
 import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import type { Routine } from '../routines/routine.ts';
 import { requireDirectoryAccess } from './channel-directory.ts';
 import { commitWithName } from './channel-names.ts';
@@ -17,8 +16,6 @@ export function* commitUpdate(
   caller: Caller,
 ): Routine<Commit> {
   const { key, name, keepMs, properties = {} } = command;
-  if ((properties.membersCanPin ?? properties.membersCanSetTopic) !== undefined)
-    yield* requireFeatureLevel(key, caller, LEVEL.channelRules);
   if (properties.channel === true) yield* requireDirectoryAccess(caller);
   const view = yield* findOwnView(key, caller);
   const needsOwner = (keepMs ?? properties.channel) !== undefined;

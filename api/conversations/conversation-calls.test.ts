@@ -109,7 +109,7 @@ describe('an encrypted group', () => {
     return script;
   };
 
-  it('is created without a name, with only human members, and only if all replicas support it', () => {
+  it('is created without a name, and with only human members', () => {
     assert.equal(getReason(create('crew')), 'ENCRYPTION_MISMATCH');
     const script = create();
     for (const expected of ['unknown-users', 'blocked']) {
@@ -119,8 +119,6 @@ describe('an encrypted group', () => {
     assert.equal(getPendingRequest(script), 'identity');
     script.running[0]?.respond({ users: [{ kind: 'person' }, { kind: 'person' }] });
     script.running[0]?.respond({ accounts: getQueriedUsers(script).map((userId) => ({ userId })) });
-    assert.equal(getPendingRequest(script), 'Link.Level');
-    script.running[0]?.respond({});
     const [request] = script.running[0]?.asks ?? [];
     const command = request?.ask === 'command' ? decodeCommand(request.bytes) : undefined;
     assert.equal(command !== undefined && 'isSealed' in command && command.isSealed, true);

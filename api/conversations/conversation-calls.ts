@@ -43,7 +43,6 @@ import { parseProperties, parseRetentionMs } from './conversation-properties.ts'
 import { enableEncryption } from '../encryption/enable-encryption.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
 import { revokeGuests } from '../roles/guests.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { encodeMarkerCommand } from './mark-command.ts';
 import { retainGroupImage } from '../media/media-calls.ts';
 import { isEncryptionEnabled } from '../methods/features.ts';
@@ -92,17 +91,12 @@ export function* createGroup(
   const settings = parseSettings(request.settings, request.channel);
   const properties = parseProperties(request, context);
   const key = groupConversationRaw(caller.user, requestId);
-  if (properties !== undefined) yield* requireFeatureLevel(key, caller, LEVEL.hardening);
   if (request.channel) yield* requireDirectoryAccess(caller);
   else yield* requireCapacity(key, members, caller, { creates: true, ifVersion: 0 });
   if (request.channel) yield* requireChannelCreator(key, caller, context);
   yield* requireUsersExist(members, caller);
   yield* requireNotBlocked(caller, members);
-  if (isSealed) {
-    yield* requireKeys([caller.user, ...members], caller);
-    // Replicas that do not support encryption would create an unencrypted group.
-    yield* requireFeatureLevel(key, caller, LEVEL.sealed);
-  }
+  if (isSealed) yield* requireKeys([caller.user, ...members], caller);
   const encode = (nameClaim?: NameClaim): Uint8Array =>
     encodeCommand({
       kind: COMMAND_KIND.createGroup,
@@ -153,13 +147,10 @@ function* updateConversation(
     yield* retainGroupImage(conversation, picture, caller);
   }
   const description = fields.has('description') ? parseDescription(given) : undefined;
-  if (description !== undefined) yield* requireFeatureLevel(conversation, caller);
   const keepMs = fields.has('keepMs')
     ? parseRetentionMs(given?.keepMs ?? 0, 'conversation.keepMs')
     : undefined;
-  if (keepMs !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.kept);
   const properties = parseProperties(given ?? {}, context, fields);
-  if (properties !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.hardening);
   const mayCreate = peer !== undefined && fields.has('messageTimerMs');
   if (mayCreate) yield* requireUsersExist([peer], caller);
   if (mayCreate) yield* countDirect({ conversation, peer }, caller, context);
@@ -358,7 +349,6 @@ function* hideMessages(
   sequences: readonly number[],
   caller: Caller,
 ): Routine<void> {
-  yield* requireFeatureLevel(key, caller);
   yield [...new Set(sequences)].map((sequence, i): RoutineRequest => {
     if (sequence < 1) throw badField(`hide[${i}]`, 'is not a valid sequence');
     const kind = COMMAND_KIND.hideMessage;

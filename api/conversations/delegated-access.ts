@@ -3,7 +3,7 @@
  * still has those permissions. Checking at the time of use covers every way of losing access, works on every node, and
  * cannot be left half-done by a crash.
  */
-import { isZero, sameBytes } from '../../core/bytes.ts';
+import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -30,8 +30,6 @@ export function* isInviteAuthorized(
   invitee?: Caller,
 ): Routine<boolean> {
   if (yield* perform({ ask: 'signup-revoked', groupCode })) return false;
-  // Older brokers do not report the creator.
-  if (isZero(creator)) return true;
   if ((yield* perform({ ask: 'account-state', userId: encodeId('usr', creator) })) !== 'active')
     return false;
   if (invitee === undefined || !sameBytes(target, invitee.user)) return true;

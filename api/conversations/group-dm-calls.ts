@@ -14,7 +14,6 @@ import { truncateLine } from '../../core/truncate-line.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { OpenGroupDmRequest } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Caller } from '../methods/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
 import { NAME_CODE_POINTS_MAX } from '../validation/limits.ts';
@@ -45,7 +44,6 @@ function* openGroupDm(
       `must list ${GROUP_DM_MEMBERS_MIN - 1} to ${GROUP_DM_MEMBERS_MAX - 1} other users: use a direct conversation for fewer, or a group for more`,
     );
   const key = deriveGroupDm(users);
-  yield* requireFeatureLevel(key, caller, LEVEL.groupDms);
   yield* requireUsersExist(others, caller);
   const name = yield* joinNames(users, caller);
   const [blocked] = yield* perform({ ask: 'blocked', users: others, caller });
@@ -70,7 +68,7 @@ function* openGroupDm(
   }
 }
 
-/** Released clients show a group DM as a group with this name. */
+/** The name that the log stores. A client that does not list the members shows it. */
 function* joinNames(users: readonly Uint8Array[], caller: Caller): Routine<string> {
   const ids = users.map((user) => encodeId('usr', user));
   const found = yield* callIdentity('Users.Search', { query: '', ids, pageSize: 0 }, caller);

@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { ParleyError } from '../../core/errors.ts';
-import { encodeId, newRawId } from '../../core/ids.ts';
+import { encodeId } from '../../core/ids.ts';
 import { HttpFixture, type Reply } from '../../gateways/testing/http-fixture.ts';
-import { ID } from '../../gateways/testing/one-conversation.ts';
-import { ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
 import type { TestUser } from '../../gateways/testing/fake-identity.ts';
 
 describe('invitations and guests', () => {
@@ -148,21 +145,4 @@ describe('invitations and guests', () => {
       accountStates.clear();
       assert.equal(await accept(newcomer), undefined);
     });
-});
-
-describe('data that older replicas cannot read', () => {
-  const call = { method: 'Conversations.RevokeInvite' };
-  const request = { conversationId: ID, inviteId: encodeId('inv', newRawId(1)) };
-
-  it('is kept out of their log by checking with the leader first', () => {
-    const script = new ScriptedProtocol().connect();
-    script.request({ call: { ...call, request } });
-    const [sendRequest] = script.running[0]?.asks ?? [];
-    assert.equal(sendRequest?.ask === 'query' && sendRequest.method, 'Link.Level');
-    script.running[0]?.reject(new ParleyError('PROTOCOL_UNSUPPORTED', 'no such query'));
-    assert.deepEqual(script.running, []);
-    const { error } = script.findReply(script.lastId) ?? {};
-    assert.ok(error !== undefined && !(error instanceof Uint8Array));
-    assert.equal(error.reason, 'FEATURE_DISABLED');
-  });
 });

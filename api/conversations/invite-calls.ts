@@ -19,10 +19,10 @@ import { checkFields } from '../validation/field-rule.ts';
 import { isAccountsOnly } from './guest-access.ts';
 import { revokeGuests } from '../roles/guests.ts';
 import { scopeRequestId } from '../methods/request-id.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import { REQUEST_RULES } from '../validation/request-rules.ts';
 import {
+  callChannels,
   callIdentity,
   isAppUser,
   callMedia,
@@ -33,7 +33,7 @@ import {
 import { normalizeName } from '../validation/text-rules.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
 import { BUILT_IN, getApplication } from '../../core/rules/application.ts';
-import { findOwnView, hasServerAdminRights, overrideRole } from '../roles/server-admins.ts';
+import { findOwnView, overrideRole } from '../roles/server-admins.ts';
 
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);
@@ -58,11 +58,6 @@ function* createInvite(
   if (!isZero(target)) yield* requireUsersExist([target], caller);
   const invite =
     request.requestId === '' ? context.newUuid() : scopeRequestId(request.requestId, caller);
-  yield* requireFeatureLevel(
-    address.conversation,
-    caller,
-    accountsOnly ? LEVEL.accountsOnlyInvites : LEVEL.groups,
-  );
   // An invitation would let the user return as a guest after the application revoked their tokens.
   if (yield* isAppUser(caller))
     throw new ParleyError(
@@ -112,7 +107,6 @@ function* revokeInvite(
 ): Routine<Reply<'Conversations.RevokeInvite'>> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const invite = parseId('inv', request.inviteId, 'inviteId');
-  yield* requireFeatureLevel(conversation, caller);
   const { guests = [] } = (yield* tryFindInvite(conversation, { invite })) ?? {};
   const view = yield* findOwnView(conversation, caller);
   const isOverride = yield* overrideRole(view, caller, 'revoke-invite', [request.inviteId]);
@@ -135,7 +129,6 @@ function* acceptInvite(
   caller: Caller,
 ): Routine<Reply<'Conversations.AcceptInvite'>> {
   const { conversation, secret } = parseInviteCode(request.code);
-  yield* requireFeatureLevel(conversation, caller);
   const found = yield* tryFindInvite(conversation, { secret });
   if (found !== undefined && found.application !== getApplication(caller.user))
     throw unknownInviteError();
@@ -311,7 +304,7 @@ function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<Fou
   const isByServerAdmin =
     found.channel &&
     'secret' in by &&
-    (yield* hasServerAdminRights(conversation, encodeId('usr', found.creator)));
+    (yield* callChannels('isServerAdmin', encodeId('usr', found.creator)));
   return {
     ...(isByServerAdmin && found.usedUp ? yield* readInvite(conversation, by, true) : found),
     isByServerAdmin,

@@ -16,7 +16,6 @@ import {
 import { parseAddress, toUserIds } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { ResponseOf } from '../methods/method-names.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import type { Handlers } from '../routines/handler.ts';
 import { callIdentity, perform, query, type Routine } from '../routines/routine.ts';
 import { splitIds } from '../sync/changes.ts';
@@ -93,7 +92,6 @@ function* readMembers(address: string, caller: Caller): Routine<readonly NamedMe
   } = parseAddress(address, caller.user, 'conversationId');
   try {
     yield* waitForTurn(caller, 0);
-    yield* requireFeatureLevel(key, caller, LEVEL.memberSearch);
     const request = { conversationId };
     const { users, roles } = yield* query({ method: 'Link.Roster', key, caller, request });
     const codes = [...roles];

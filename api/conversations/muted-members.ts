@@ -23,19 +23,13 @@ export function* listMutedMembers(
 function* listMutes(conversationId: string, requester: Caller, nowMs: number): Routine<Mute[]> {
   const key = parseId('cnv', conversationId, 'conversationId');
   const caller = { ...requester, user: NO_ID, device: NO_ID };
-  try {
-    const request = { conversation: key, withRestrictions: true };
-    const { restrictions } = yield* query({ method: 'Link.Details', key, caller, request });
-    return restrictions.flatMap(({ user, isBanned, mutedUntilMs }) =>
-      isBanned || mutedUntilMs > nowMs
-        ? { userId: encodeId('usr', user), untilMs: isBanned ? Infinity : mutedUntilMs }
-        : [],
-    );
-  } catch (error) {
-    // Brokers that do not know the query have no mutes.
-    if (error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED') return [];
-    throw error;
-  }
+  const request = { conversation: key, withRestrictions: true };
+  const { restrictions } = yield* query({ method: 'Link.Details', key, caller, request });
+  return restrictions.flatMap(({ user, isBanned, mutedUntilMs }) =>
+    isBanned || mutedUntilMs > nowMs
+      ? { userId: encodeId('usr', user), untilMs: isBanned ? Infinity : mutedUntilMs }
+      : [],
+  );
 }
 
 export function* requireUnmuted(

@@ -14,7 +14,7 @@ import { MEMBER_SEARCH_HANDLERS } from '../conversations/member-search.ts';
 import { searchUsers } from '../roles/guests.ts';
 import { HOOK_HANDLERS } from '../bots/hook-calls.ts';
 import { createGuest, INVITE_HANDLERS, previewInvite } from '../conversations/invite-calls.ts';
-import { claimKeys, putKeys } from '../encryption/key-calls.ts';
+import { claimKeys } from '../encryption/key-calls.ts';
 import { listConversations, type ListRequest } from '../sync/listing.ts';
 import { MEDIA_HANDLERS } from '../media/media-calls.ts';
 import type { MethodName, RequestOf } from '../methods/method-names.ts';
@@ -74,7 +74,6 @@ const HANDLERS: Handlers<UserMethod> = {
   ...TYPING_HANDLERS,
   ...PRESENCE_HANDLERS,
   ...THREAD_HANDLERS,
-  'Keys.Put': putKeys,
   'Keys.Claim': claimKeys,
   'Reports.Create': createReport,
   'Sync.ListConversations': handleList,

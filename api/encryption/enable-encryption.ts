@@ -11,7 +11,6 @@ import type {
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
 import { requireKeys, findNonRegularUsers } from './encryption-rules.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import { runCommand, query, type Routine } from '../routines/routine.ts';
 import { readConversation } from '../routines/read-conversation.ts';
@@ -30,7 +29,6 @@ export function* enableEncryption(
   if (request.conversation?.encryption !== 'mls')
     throw badField('conversation.encryption', 'must be mls: encryption cannot be turned off');
   const conversation = yield* readConversation(key, caller);
-  yield* requireFeatureLevel(key, caller, LEVEL.hardening);
   if (conversation.encryption !== 'mls') yield* checkMembers(key, conversation, caller);
   const kind = COMMAND_KIND.updateConversation;
   return yield* runCommand(

@@ -3,27 +3,12 @@
  * messages. The identity service does the actual work. This module limits how many key packages a caller can claim from
  * other users, because each package can only be used for one conversation.
  */
-import { directConversationRaw } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type { ClaimKeysRequest, PutKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
+import type { ClaimKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
 import { parseUsers } from '../presence/presence-access.ts';
 import type { Caller } from '../methods/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { callIdentity, type Routine } from '../routines/routine.ts';
 import { toReply, type Reply } from '../routines/handler.ts';
-
-export function* putKeys(
-  request: Plain<PutKeysRequest>,
-  caller: Caller,
-): Routine<Reply<'Keys.Put'>> {
-  if (request.replaceUnusedKey.length > 0)
-    yield* requireFeatureLevel(
-      directConversationRaw(caller.user, caller.user),
-      caller,
-      LEVEL.unusedKeys,
-    );
-  return yield* toReply(callIdentity('Keys.Put', request, caller));
-}
 
 export function* claimKeys(
   request: Plain<ClaimKeysRequest>,

@@ -33,7 +33,7 @@ export const MESSAGE_HANDLERS = {
 const PLACES: readonly string[] = ['before', 'after', 'around', 'atTimeMs', 'sequence'];
 
 /**
- * In the first release, 0 meant "not set", and some clients send every field. A 0 is therefore ignored when another
+ * Some clients send every field, with 0 for "not set". A 0 is therefore ignored when another
  * position is set. `before: 0` is ignored even on its own, because nothing precedes the first message.
  */
 function withoutUnsetZeros(request: RequestOf<'Messages.List'>): RequestOf<'Messages.List'> {

@@ -15,7 +15,7 @@ export function normalizeContent(content: Content): Content {
   if (edit?.message === undefined) return content;
   const kept = normalizeMessage(edit.message);
   if (kept === edit.message && !edit.ifUnedited) return content;
-  // The condition becomes a flag of the command, because older readers reject a row with an unknown field.
+  // The condition becomes a flag of the command, and is not stored in the row.
   return { ...content, edit: { ...edit, message: kept, ifUnedited: false } };
 }
 

@@ -28,8 +28,8 @@ export function checkPoll(
 }
 
 /**
- * The text must repeat the poll, because older clients, search, reports and the send hook read only the text. Users of
- * older clients vote by the numbers in the text, so those must match too, except in imported history.
+ * The text must repeat the poll, because search, reports, the send hook and clients without polls read only the text.
+ * Users of those clients vote by the numbers in the text, so those must match too, except in imported history.
  */
 export function findPollProblem(
   { question, options }: Plain<Poll>,

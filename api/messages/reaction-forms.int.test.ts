@@ -69,7 +69,7 @@ const reactOverPublish: ReactionSender = async ({ userId }, to, emoji, op) => {
   assert.ok('commit' in answer, JSON.stringify(answer));
 };
 
-/** Proposes the reaction without normalizing it, as older gateway versions do. */
+/** Proposes the reaction without normalizing it, as in data that an earlier version stored. */
 async function addUnnormalized({ userId }: TestUser, to: string, emoji: string): Promise<void> {
   const { stores, surroundings: context } = fixture.running.gateway;
   const caller = {

@@ -5,15 +5,12 @@
  */
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
-import { isMissedCall, silenceMissedCall } from './call-ringing.ts';
 import { findMentionedBlockers } from './blocked-mentions.ts';
 import { checkContent } from './content.ts';
 import type { Content, GatewayContext } from '../methods/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
 import { findPollProblem, readPollShape } from './poll.ts';
-import { removeEarlyThumbnails } from './thumbnails.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { readMessageAt } from '../routines/read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
 import { runCommand, type Routine } from '../routines/routine.ts';
@@ -46,8 +43,8 @@ export interface SendDecision {
 type TextMessage = NonNullable<Content['message']>;
 
 /**
- * The reason code used to pass a rejection by the operator's rules through the log. Older replicas would not recognize
- * a dedicated code, and replicas never return this code for a send.
+ * The reason code used to pass a rejection by the operator's rules through the log. Stored log entries use this code, and
+ * replicas never return it for a send.
  */
 const TRANSPORT: Reason = 'SCOPE_REQUIRED';
 
@@ -70,10 +67,8 @@ export function needsContentCheck(send: PreparedSend): boolean {
     send.isVariantReaction ||
     send.mentionsGroups ||
     send.mentionsUsers ||
-    send.isConditional ||
     send.pollTarget > 0 ||
-    send.content?.pin !== undefined ||
-    isMissedCall(send.content)
+    send.content?.pin !== undefined
   );
 }
 
@@ -83,22 +78,9 @@ export function* checkSend(
   caller: Caller,
   source: SendSource,
 ): Routine<SendDecision> {
-  if (send.isConditional)
-    yield* requireFeatureLevel(send.conversation, caller, LEVEL.conditionalEdits);
   let decision = yield* applyRules(send, caller, source);
   if (send.mentionsGroups && decision.veto === undefined)
     decision = yield* checkGroupMentions(send, caller, decision);
-  if (isMissedCall(send.content) && decision.veto === undefined) {
-    const changed = yield* silenceMissedCall(send, caller, decision.changed ?? send.content);
-    const isTextKept = decision.isTextKept ?? decision.changed === undefined;
-    if (changed !== undefined) decision = { changed, isTextKept };
-  }
-  if (send.mediaIds.length > 0 && decision.veto === undefined) {
-    const content = decision.changed ?? send.content;
-    const changed = yield* removeEarlyThumbnails(content, send.conversation, caller);
-    const isTextKept = decision.isTextKept ?? decision.changed === undefined;
-    if (changed !== undefined) decision = { changed, isTextKept };
-  }
   if ((send.mentionsUsers || send.mentionsGroups) && decision.veto === undefined) {
     const blockers = yield* findMentionedBlockers(decision.changed ?? send.content, caller);
     if (blockers.length > 0) decision = { ...decision, blockers };

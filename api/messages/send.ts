@@ -49,8 +49,6 @@ export interface PreparedSend {
   readonly mediaIds: readonly string[];
   /** The sequence number of the message being edited or deleted, or 0 for any other kind of send. */
   readonly changes: number;
-  /** True for an edit with `ifUnedited`. All replicas of the conversation must support it. */
-  readonly isConditional: boolean;
   readonly clientMessageId: Uint8Array;
   /** The content in its stored form. */
   readonly content: Content | undefined;
@@ -129,7 +127,6 @@ export function prepareSend(
     forwardOf: facts.forwardOf,
     mediaIds: facts.mediaIds ?? [],
     changes: getChangedSequence(facts),
-    isConditional,
     clientMessageId,
     content: (mentionsGroups ? unattributed : unresolved) ?? content,
     outbox,

@@ -19,7 +19,6 @@ import type { Caller } from '../methods/caller.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { readOwnDirectory } from '../sync/directory.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import { checkFields } from '../validation/field-rule.ts';
 import type { MethodOf, ResponseOf } from '../methods/method-names.ts';
@@ -70,7 +69,6 @@ function* updateThread(
   const { conversationId, root, following, readThrough } = request;
   const { conversation: key } = parseAddress(conversationId, caller.user, 'conversationId');
   checkFields(request, REQUEST_RULES.UpdateThreadRequest);
-  yield* requireFeatureLevel(key, caller, LEVEL.hardening);
   const header = { kind: COMMAND_KIND.updateThread, timeMs: 0, key, caller: caller.user };
   yield* runCommand(encodeCommand({ ...header, root, following, readThrough }));
   const page = yield* query({

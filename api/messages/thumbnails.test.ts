@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { ParleyError } from '../../core/errors.ts';
 import { newId, newRawId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
@@ -9,8 +8,6 @@ import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import { resolveCaller } from '../methods/caller.ts';
 import { FEATURES } from '../methods/features.ts';
 import { addForwardAuthor } from './forward-author.ts';
-import { checkSend } from './send-checks.ts';
-import { SEND_PATHS } from './send-paths.ts';
 import { type PreparedSend, prepareSend } from './send.ts';
 
 const contents = getCodec(ContentSchema);
@@ -42,25 +39,6 @@ describe('the thumbnail of an attachment', () => {
       assert.throws(() => prepare(toMessage(attachment)), /attachments\[0\]\.thumbnail/);
     const card = { url: 'https://example.org', title: 'A', picture: { ...photo, thumbnail } };
     assert.throws(() => prepare({ message: { text: { body: 'a' }, card } }), /picture\.thumbnail/);
-  });
-
-  it('is removed from a message or an edit until the upgrade has finished', () => {
-    const toEdit = (file: object): object => ({
-      edit: { target: { sequence: 1 }, ...toMessage(file) },
-    });
-    for (const toContent of [toMessage, toEdit]) {
-      const send = prepare(toContent({ ...photo, thumbnail }));
-      const routine = checkSend(send, caller, { path: SEND_PATHS.client });
-      let step = routine.next([]);
-      while (step.done !== true) {
-        const [request] = step.value;
-        step =
-          request?.ask === 'query' && request.method === 'Link.Level'
-            ? routine.throw(new ParleyError('FEATURE_DISABLED', 'the upgrade has not finished'))
-            : routine.next([[]]);
-      }
-      assert.deepEqual(contents.toJson(step.value.changed ?? {}), toContent(photo));
-    }
   });
 
   it('can be omitted from a forward, but not added or replaced', () => {

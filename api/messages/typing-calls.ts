@@ -9,7 +9,7 @@ import { requireFeature } from '../methods/features.ts';
 import type { RequestOf } from '../methods/method-names.ts';
 import { isUserTraffic } from '../roles/bots.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
-import { query, type Query, type QueryResponse, type Routine } from '../routines/routine.ts';
+import { query, type QueryResponse, type Routine } from '../routines/routine.ts';
 import { badField, checkCount, oneOf } from '../validation/field-errors.ts';
 import { TYPING_STATES } from '../validation/limits.ts';
 import { checkMarkdown } from '../validation/text-rules.ts';
@@ -34,7 +34,7 @@ export function* sendTyping(
   checkCount(replyTo, 'replyTo');
   if (clientMessageId === '' && (request.markdown !== '' || threadRoot > 0 || replyTo > 0))
     throw badField(idField, 'is required for a preview: use the value that the message will have');
-  return yield* queryLeader({
+  return yield* query({
     method: 'Link.Typing',
     key: parseAddress(conversationId, caller.user, 'conversationId').conversation,
     caller,
@@ -67,7 +67,7 @@ function* stopPreview(
   { conversationId, userId, clientMessageId }: RequestOf<'Messages.StopPreview'>,
   caller: Caller,
 ): Routine<Reply<'Messages.StopPreview'>> {
-  yield* queryLeader({
+  yield* query({
     method: 'Link.StopPreview',
     key: parseAddress(conversationId, caller.user, 'conversationId').conversation,
     caller,
@@ -78,18 +78,4 @@ function* stopPreview(
     },
   });
   return { response: {}, replayed: false };
-}
-
-function* queryLeader<M extends 'Link.Typing' | 'Link.StopPreview'>(
-  wanted: Query<M>,
-): Routine<QueryResponse<M>> {
-  try {
-    return yield* query(wanted);
-  } catch (error) {
-    if (!(error instanceof ParleyError) || error.reason !== 'PROTOCOL_UNSUPPORTED') throw error;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'the server upgrade has not finished: upgrade every node',
-    );
-  }
 }

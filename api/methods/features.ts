@@ -133,7 +133,7 @@ function findEncryptedVeto(
 }
 
 /**
- * Typing frames are normally not acknowledged, and older clients send them even if the feature is disabled, so only
+ * Typing frames are normally not acknowledged, and a client may send them even if the feature is disabled, so only
  * return an error if the frame asks for a response.
  */
 export function checkTypingEnabled({ features }: EnabledFeatures, id: number): boolean {

@@ -236,7 +236,7 @@ const TABLE = {
   'Bots.TakeOverHook': { handler: 'gateway+identity', callers: 'signed-in', feature: 'bots', outage: 'renew' },
   'Bots.RevokeHook': { handler: 'gateway+identity', callers: 'signed-in', feature: 'none', outage: 'renew' },
 
-  'Keys.Put': { handler: 'gateway+identity', callers: 'signed-in', feature: 'encryption', outage: 'renew', applications: 'allowed' },
+  'Keys.Put': { handler: 'identity', callers: 'signed-in', feature: 'encryption', outage: 'renew', applications: 'allowed' },
   'Keys.Get': { handler: 'identity', callers: 'signed-in', feature: 'encryption', outage: 'grace', applications: 'allowed' },
   'Keys.Claim': { handler: 'gateway+identity', callers: 'signed-in', feature: 'encryption', outage: 'renew', applications: 'allowed' },
   'Keys.PutVault': { handler: 'identity', callers: 'signed-in', feature: 'encryption', outage: 'renew', applications: 'allowed' },

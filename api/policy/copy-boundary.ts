@@ -30,9 +30,7 @@ function* findApplication(key: Uint8Array, caller: Caller): Routine<ApplicationI
     if (application !== BUILT_IN) yield* readConversation(key, caller);
     return application;
   } catch (error) {
-    if (!(error instanceof ParleyError)) throw error;
-    // A store that does not know the query has no named applications.
-    if (UNREADABLE.has(error.reason) || error.reason === 'PROTOCOL_UNSUPPORTED') return BUILT_IN;
+    if (error instanceof ParleyError && UNREADABLE.has(error.reason)) return BUILT_IN;
     throw error;
   }
 }

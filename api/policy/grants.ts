@@ -20,7 +20,7 @@ import { readConversation } from '../routines/read-conversation.ts';
 
 /**
  * `target` is a conversation or its type. Without it, a grant for any type is enough. The error reuses a final reason,
- * because released clients retry a reason that they do not know.
+ * because clients retry a reason that they do not know.
  */
 export function* requirePermission(
   permission: Permission,

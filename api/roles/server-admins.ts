@@ -5,10 +5,9 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import { ANONYMOUS, type Caller } from '../methods/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { type Caller } from '../methods/caller.ts';
 import { callChannels, query, type Routine } from '../routines/routine.ts';
-import { encodeId, parseId } from '../../core/ids.ts';
+import { encodeId } from '../../core/ids.ts';
 
 type View = Plain<Conversation>;
 
@@ -19,19 +18,7 @@ export function isManager({ me }: View): boolean {
 /** Whether the user manages the conversation only as a server admin. `view` is that user's view of it. */
 export function* managesAsServerAdmin(view: View | undefined, userId: string): Routine<boolean> {
   if (view?.channel !== true || !view.me?.role || isManager(view)) return false;
-  return yield* hasServerAdminRights(parseId('cnv', view.conversationId, 'conversationId'), userId);
-}
-
-/** Returns false until an upgrade has finished, because the log and older gateways ignore the role. */
-export function* hasServerAdminRights(channel: Uint8Array, userId: string): Routine<boolean> {
-  if (!(yield* callChannels('isServerAdmin', userId))) return false;
-  try {
-    yield* requireFeatureLevel(channel, ANONYMOUS, LEVEL.channelRules);
-    return true;
-  } catch (error) {
-    if (error instanceof ParleyError && error.reason === 'FEATURE_DISABLED') return false;
-    throw error;
-  }
+  return yield* callChannels('isServerAdmin', userId);
 }
 
 /** Like `managesAsServerAdmin`, but also records the action in the audit log. Mark the command with the result. */

@@ -25,12 +25,8 @@ export interface SearchScope {
 }
 
 const CHANNELS_MAX = 10_000;
-/** The caller cannot use channels, or the server has none until its upgrade is finished. */
-const NO_CHANNELS: ReadonlySet<string> = new Set([
-  'SCOPE_REQUIRED',
-  'FEATURE_DISABLED',
-  'PROTOCOL_UNSUPPORTED',
-]);
+/** The caller cannot use channels. */
+const NO_CHANNELS: ReadonlySet<string> = new Set(['SCOPE_REQUIRED', 'FEATURE_DISABLED']);
 
 /** `named` is the only conversation that the search will read, if there is one. */
 export function* addChannels(

@@ -3,22 +3,14 @@
  * so a message is released only once no unread part can contain a newer one. The position of the last released message
  * is therefore all that the next page needs.
  */
-import { hex, sameBytes } from '../../core/bytes.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { hex } from '../../core/bytes.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { MIB } from '../../core/units.ts';
 import type { Caller } from '../methods/caller.ts';
 import { perform, type Routine } from '../routines/routine.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import { CandidateQueue } from './candidate-queue.ts';
-import {
-  listPart,
-  readParts,
-  type Candidate,
-  type PartContents,
-  type UnreadPart,
-} from './part-reader.ts';
-import type { SearchCursor } from './search-cursor.ts';
+import { readParts, type Candidate, type PartContents, type UnreadPart } from './part-reader.ts';
 import {
   comparePositions,
   type IndexQuery,
@@ -55,7 +47,7 @@ export class MessageMerge {
   readonly #query: MergeQuery;
   readonly #caller: Caller;
   readonly #start: SearchPosition;
-  readonly #cursor: SearchCursor | undefined;
+  readonly #isFromPresent: boolean;
   /** Sorted oldest first. */
   #parts: UnreadPart[] = [];
   readonly #messages = new CandidateQueue<Candidate>();
@@ -69,12 +61,12 @@ export class MessageMerge {
   #partsRead = 0;
   #bytesRead = 0;
 
-  constructor(query: MergeQuery, caller: Caller, cursor: SearchCursor | undefined) {
+  constructor(query: MergeQuery, caller: Caller, cursor: SearchPosition | undefined) {
     const timeMs = Math.min((query.untilTimeMs || Infinity) + 1, Number.MAX_SAFE_INTEGER);
     const until = { timeMs, conversation: new Uint8Array(ID_BYTES), sequence: 0 };
     this.#query = query;
     this.#caller = caller;
-    this.#cursor = cursor;
+    this.#isFromPresent = cursor === undefined && query.untilTimeMs === 0;
     this.#start = cursor !== undefined && isOlder(cursor, until) ? cursor : until;
     this.position = this.#start;
   }
@@ -93,7 +85,8 @@ export class MessageMerge {
         yield* this.#lookUp();
       } else if (next === undefined || next.timeMs < this.#query.fromTimeMs) return 'end';
       else if (next === message) {
-        if (this.#isUnsearched(message)) return message;
+        // An edited message can be in both the tail and the index.
+        if (isOlder(message, this.position)) return message;
         this.#messages.removeNewest();
       } else if (hasAdvanced && this.#partsRead >= PARTS_MAX) return 'budget';
       else yield* this.#read();
@@ -113,18 +106,6 @@ export class MessageMerge {
     this.isIncomplete = true;
   }
 
-  /** An edited message can be in both the tail and the index. */
-  #isUnsearched(message: Candidate): boolean {
-    const cursor = this.#cursor;
-    return (
-      isOlder(message, this.position) &&
-      (cursor === undefined ||
-        message.sequence < cursor.sequence ||
-        message.sequence > cursor.searchedThrough ||
-        !sameBytes(message.conversation, cursor.conversation))
-    );
-  }
-
   /** Replaces the parts, because the indexer may have merged some of them since the previous lookup. */
   *#lookUp(): Routine<void> {
     if (this.#lookupLimit === LOOKUP_PARTS_MAX && this.#denied.size === this.#excluded) {
@@ -132,8 +113,7 @@ export class MessageMerge {
       this.isIncomplete = true;
       return;
     }
-    const isFromPresent = this.#cursor === undefined && this.#query.untilTimeMs === 0;
-    const firstLimit = isFromPresent ? LOOKUP_PARTS_FROM_PRESENT : LOOKUP_PARTS;
+    const firstLimit = this.#isFromPresent ? LOOKUP_PARTS_FROM_PRESENT : LOOKUP_PARTS;
     const limit = this.#lookupLimit === 0 ? firstLimit : LOOKUP_PARTS_MAX;
     const all = this.#query.conversations;
     const conversations =
@@ -172,7 +152,7 @@ export class MessageMerge {
       // Nothing newer than the first part remains, so the search advances even if the parts have no messages.
       const above = { ...part, sequence: part.sequence + 1 };
       if (i === 0 && isOlder(above, this.position)) this.position = above;
-      for (const { bytes } of messages) this.#bytesRead += bytes;
+      for (const { content } of messages) this.#bytesRead += content.length;
       this.#messages.add(messages);
       if (rest !== undefined) this.#parts.push(rest);
     }
@@ -185,16 +165,7 @@ export class MessageMerge {
     const caller = this.#caller;
     const { mayPreview } = this.#query.tailFor;
     const isMemoryLow = this.#bytesRead > READ_AHEAD_BYTES_MAX;
-    try {
-      return yield* readParts(batch, { caller, mayPreview, before: this.position, isMemoryLow });
-    } catch (error) {
-      if (!(error instanceof ParleyError) || error.reason !== 'PROTOCOL_UNSUPPORTED') throw error;
-      const contents: PartContents[] = [];
-      for (const part of batch) contents.push(yield* listPart(part, caller));
-      this.isIncomplete ||= mayPreview && contents.some(({ isDenied }) => isDenied);
-      this.#partsAtOnce = 1;
-      return contents;
-    }
+    return yield* readParts(batch, { caller, mayPreview, before: this.position, isMemoryLow });
   }
 }
 

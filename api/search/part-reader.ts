@@ -1,14 +1,11 @@
 /** Reads the current messages of candidate parts with the caller's permissions. */
 import { compareBytes } from '../../core/bytes.ts';
-import { ParleyError } from '../../core/errors.ts';
-import { decodeId, encodeId, ID_BYTES, SEQUENCE_MAX } from '../../core/ids.ts';
-import { isQuarantinedError } from '../../core/quarantine-error.ts';
+import { SEQUENCE_MAX } from '../../core/ids.ts';
 import { KIB } from '../../core/units.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ScanAnswer } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type { Caller } from '../methods/caller.ts';
-import type { Content } from '../methods/contract.ts';
-import { query, queryAll, type Routine } from '../routines/routine.ts';
+import { queryAll, type Routine } from '../routines/routine.ts';
 import type { SearchPosition } from '../routines/search-parts.ts';
 
 /** The rows from `first` through `sequence`. None of their messages is newer than the part's position. */
@@ -23,10 +20,8 @@ export interface Candidate extends SearchPosition {
   /** Empty if the caller is a member. */
   readonly channelName: string;
   readonly isTail: boolean;
-  /** The size of the encoded content. */
-  readonly bytes: number;
-  /** The encoded content, or the decoded content if the leader is an older version. */
-  readonly content: Uint8Array | Content;
+  /** Encoded. */
+  readonly content: Uint8Array;
 }
 
 export interface PartContents {
@@ -48,7 +43,6 @@ export interface ReadOptions {
 /** Any message fits, so reading the first part always makes progress. */
 const FIRST_PART_BYTES_MAX = 512 * KIB;
 const PART_BYTES_MAX = 32 * KIB;
-const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 
 export function* readParts(
   parts: readonly UnreadPart[],
@@ -86,34 +80,8 @@ function toContents(part: UnreadPart, answer: Plain<ScanAnswer>): PartContents {
       sender,
       channelName,
       isTail,
-      bytes: content.length,
       content,
     })),
     rest: restLast === 0 ? undefined : { ...part, sequence: restLast, timeMs: restTimeMs },
   };
-}
-
-/** Reads a part from a leader that runs a version without Link.Scan. The caller must be a member. */
-export function* listPart(part: UnreadPart, caller: Caller): Routine<PartContents> {
-  const { conversation, first, sequence: last, isTail } = part;
-  const conversationId = encodeId('cnv', conversation);
-  const request = { conversationId, before: last + 1, limit: last - first + 1 };
-  try {
-    const page = yield* query({ method: 'Messages.List', key: conversation, caller, request });
-    const messages = page.messages.flatMap(({ sequence, timeMs, senderUserId, content }) => {
-      if (sequence < first || content?.message === undefined) return [];
-      const sender = decodeId('usr', senderUserId) ?? new Uint8Array(ID_BYTES);
-      const bytes = content.message.text?.body.length ?? 0;
-      const position = { timeMs, conversation, sequence };
-      return { ...position, sender, channelName: '', isTail, bytes, content };
-    });
-    const oldest = page.messages[0];
-    const isCut = page.cut && oldest !== undefined && oldest.sequence > first;
-    const rest = isCut ? { ...part, sequence: oldest.sequence - 1 } : undefined;
-    return { isDenied: false, messages, rest };
-  } catch (error) {
-    if (isQuarantinedError(error) || (error instanceof ParleyError && UNREADABLE.has(error.reason)))
-      return { isDenied: true, messages: [], rest: undefined };
-    throw error;
-  }
 }

@@ -79,8 +79,6 @@ class SearchFixture {
   isIncomplete = false;
   /** The conversations that the caller has not joined, and finds in the directory. */
   readonly channels: string[] = [];
-  /** Simulates a leader without Link.Scan. */
-  isOldLeader = false;
   /** The time between two messages. */
   stepMs = 1000;
   #timeMs = 1_000_000;
@@ -201,7 +199,6 @@ class SearchFixture {
   }
 
   #scan({ conversation, first, last, beforeTimeMs, beforeSequence, bytesMax }: Plain<ScanQuery>) {
-    if (this.isOldLeader) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'unknown query');
     const id = encodeId('cnv', conversation);
     if (this.left.has(id)) return { denied: true, messages: [], restLast: 0 };
     const all = (this.#messages.get(id) ?? [])
@@ -244,15 +241,8 @@ class SearchFixture {
     if (request.method === 'Link.Scan') return this.#scan(request.request as Plain<ScanQuery>);
     if (request.method === 'Link.Channels')
       return { matches: this.channels.map((conversationId) => ({ conversationId })) };
-    if (request.method === 'Conversations.Get')
-      return { encryption: this.encryption, encryptedFrom: 0 };
-    const { conversationId, before, limit } = request.request as {
-      conversationId: string;
-      before: number;
-      limit: number;
-    };
-    const messages = (this.#messages.get(conversationId) ?? []).slice(0, before - 1).slice(-limit);
-    return { messages: messages.slice(-3), cut: messages.length > 3 };
+    assert.equal(request.method, 'Conversations.Get');
+    return { encryption: this.encryption, encryptedFrom: 0 };
   }
 }
 
@@ -400,7 +390,6 @@ describe('the order of search results', () => {
     const roll = (sides: number): number => 1 + Math.floor(unit() * sides);
     for (let turn = 0; turn < 25; turn++) {
       const fixture = new SearchFixture();
-      fixture.isOldLeader = roll(5) === 1;
       const [indexed, conversations, rarity] = [roll(200), roll(8), roll(6)];
       const sent = Array.from({ length: 150 }, (_, n) => {
         if (n === indexed) fixture.index(roll(20));
@@ -442,20 +431,6 @@ describe('the order of search results', () => {
     assert.deepEqual(
       [response.hits.map(({ snippet }) => snippet), response.incomplete],
       [texts.slice(1080, 1100).reverse(), false],
-    );
-  });
-
-  it('continues from a page token of release 0.3.0', () => {
-    const fixture = new SearchFixture();
-    for (let n = 1; n <= 9; n++) fixture.addMessage(1, `word ${n}`);
-    fixture.index();
-    const request = { query: 'word', pageSize: 3 };
-    const pageToken =
-      'AYAABwcHBwcHUllcvwEBAQEBAYABgAABAQEBAQEFAAAAAAAAAAgAAAAAAAAAgGEPAAAAAAAHAAAAAAAAAA';
-    const { hits } = fixture.search({ ...request, pageToken }).response;
-    assert.deepEqual(
-      hits.map(({ snippet }) => snippet),
-      ['word 6', 'word 5', 'word 4'],
     );
   });
 

@@ -198,16 +198,12 @@ class PageScan {
   *#match(candidate: Candidate): Routine<Hit | undefined> {
     const { senderUserId, kind, decodeContent } = this.#wanted;
     if (senderUserId !== '' && encodeId('usr', candidate.sender) !== senderUserId) return undefined;
-    const { content } = candidate;
-    const message = {
-      senderUserId,
-      content: content instanceof Uint8Array ? decodeContent(content) : content,
-    };
+    const message = { senderUserId, content: decodeContent(candidate.content) };
     const isWanted =
       message.content.message !== undefined && (kind === undefined || isOfKind(message, kind));
     const texts = isWanted ? toSearchableTexts(message) : [];
     const hit = findHit(candidate, message.content, texts, this.#wanted);
-    const units = Math.max(countUnits(texts), candidate.bytes * READ_COST);
+    const units = Math.max(countUnits(texts), candidate.content.length * READ_COST);
     if (candidate.isTail) this.#tailUnits += units;
     this.#entitiesRead += message.content.message?.text?.entities?.length ?? 0;
     if (units > this.#unitsLeft % SLICE_UNITS || this.#entitiesRead >= SLICE_ENTITIES) {
@@ -303,7 +299,7 @@ function rankHit({ snippet, highlights }: Hit, { text, terms }: SearchCriteria):
   return (isPhrase ? 100 : 0) + Math.min(wholeWords, 99);
 }
 
-/** Omits `includeChannels` unless it is set, so that the tokens of earlier versions stay valid. */
+/** Omits `includeChannels` unless it is set, because issued tokens hold this hash. */
 function hashArguments(request: SearchRequest): number {
   const { pageSize: _size, pageToken: _token, includeChannels, ...rest } = request;
   return hashText(JSON.stringify(includeChannels ? { ...rest, includeChannels } : rest));

@@ -4,12 +4,7 @@ import { TestGateway } from '../../broker/runtime/testing/test-gateway.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { QUERY } from '../../core/wire/query.ts';
-import {
-  LEADS_FEATURE,
-  LEADS_FLAG,
-  RESUME_FLAG,
-  RESUMED_FLAG,
-} from '../../core/wire/record-flags.ts';
+import { LEADS_FLAG, RESUME_FLAG, RESUMED_FLAG } from '../../core/wire/record-flags.ts';
 import { positionAt, RECORD, type RecordHeader } from '../../core/wire/record.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
@@ -44,7 +39,6 @@ class ResumerFixture {
         epoch: 1,
         hasUsers: () => true,
         onResumed: () => events.push('resumed'),
-        onResync: () => events.push('resync'),
       }),
       onPush: (kind, at, slab) =>
         events.push(kind === RECORD.resync ? 'resync' : `push ${positionAt(slab, at)}`),
@@ -60,9 +54,9 @@ class ResumerFixture {
   }
 
   /** Announces the store as the leader, and returns the position and flags that the gateway resumes from. */
-  async lead(store: number, extra: number = LEADS_FEATURE.resume): Promise<number[]> {
+  async lead(store: number): Promise<number[]> {
     const position = ++this.#term;
-    await this.send(store, { kind: RECORD.leads, flags: LEADS_FLAG.now, position, extra });
+    await this.send(store, { kind: RECORD.leads, flags: LEADS_FLAG.now, position });
     const request = this.#ends[store]?.getRecords(RECORD.resume).at(-1);
     return request === undefined ? [] : [request.position, request.flags];
   }
@@ -127,15 +121,6 @@ describe("a gateway's feeds", () => {
       await fixture.send(1, createRow(6));
     }
     assert.deepEqual(fixture.events, ['push 6']);
-  });
-
-  it('resync under an older leader, whose rows do not reveal a position', async () => {
-    const fixture = await createLiveFixture();
-    assert.deepEqual(await fixture.lead(1, 0), []);
-    await fixture.send(1, { kind: RECORD.progress, position: 6 });
-    await fixture.send(1, { kind: RECORD.row, position: 7 });
-    assert.deepEqual(fixture.events, ['resync', 'push 6', 'push 7']);
-    assert.deepEqual(await fixture.lead(0), [0, 0]);
   });
 
   it("are never overtaken by the old leader's result for a check", async () => {

@@ -6,7 +6,7 @@
 import { EMPTY } from '../../core/bytes.ts';
 import { getSlot } from '../../core/ids.ts';
 import { advancesSyncPosition } from '../../core/wire/query.ts';
-import { LEADS_FEATURE, RESUME_FLAG, RESUMED_FLAG } from '../../core/wire/record-flags.ts';
+import { RESUME_FLAG, RESUMED_FLAG } from '../../core/wire/record-flags.ts';
 import {
   flagsAt,
   idAt,
@@ -27,8 +27,6 @@ interface FeedResumerOptions {
   readonly hasUsers: () => boolean;
   /** Called when the shard's feed has caught up with its leader. */
   readonly onResumed: (shard: number) => void;
-  /** Called when the leader runs an older version that cannot resume feeds. */
-  readonly onResync: (shard: number) => void;
 }
 
 export class FeedResumer {
@@ -58,16 +56,9 @@ export class FeedResumer {
     return this.#leadersLost;
   }
 
-  /** `features` is a set of LEADS_FEATURE bits. The store must already have been sent all routes. */
-  onLeader(shard: number, link: StoreLink, features: number): void {
-    const canResume = (features & LEADS_FEATURE.resume) !== 0;
-    this.#isWaiting[shard] = canResume ? 1 : 0;
-    if (!canResume) {
-      this.onLeaderLost(shard);
-      this.#setPosition(shard, 0, false);
-      // Sync tokens must not advance past anything that the store sends before it has read the routes.
-      return this.#options.onResync(shard);
-    }
+  /** The store must already have been sent all routes. */
+  onLeader(shard: number, link: StoreLink): void {
+    this.#isWaiting[shard] = 1;
     const request = (this.#lastRequest = (this.#lastRequest % 0xffffffff) + 1);
     this.#requests.set(shard, request);
     const flags =

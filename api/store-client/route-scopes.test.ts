@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY } from '../../core/bytes.ts';
-import { LEADS_FEATURE } from '../../core/wire/record-flags.ts';
 import { RouteScopes } from './route-scopes.ts';
 import type { Route } from './store-link.ts';
 
@@ -27,7 +26,7 @@ function createCluster(users: number) {
   };
   const timers = { every: (_: number, run: () => void) => checks.push(run) } as never;
   const scopes = new RouteScopes({ stores, timers, nodesMin: 17 });
-  scopes.onLeader(0, LEADS_FEATURE.scopes);
+  scopes.onLeader(0);
   for (let handle = 1; handle <= users; handle++)
     scopes.observeDirectory({ ...ROUTE, handle })?.(EMPTY);
   assert.equal(scopes.scopedCount, users);
@@ -83,7 +82,7 @@ describe('RouteScopes', () => {
     const { scopes, stores, sent } = createCluster(3);
     scopes.remove(2);
     stores.getShardLeader = () => 9;
-    scopes.onLeader(0, LEADS_FEATURE.scopes);
+    scopes.onLeader(0);
     // The empty record requests membership reports.
     assert.deepEqual(sent, [0, 2]);
   });
@@ -95,7 +94,7 @@ describe('RouteScopes', () => {
     assert.equal(list(), list());
     scopes.onJoinsConfirmed(3, 4);
     assert.deepEqual([...list()], [1, 2, 3]);
-    scopes.onLeader(1, LEADS_FEATURE.scopes);
+    scopes.onLeader(1);
     assert.deepEqual([...list()], [2, 3]);
     stores.getShardLeader = (shard) => (shard === 2 ? -1 : shard);
     stores.leadersVersion++;
@@ -113,13 +112,12 @@ describe('RouteScopes', () => {
     assert.deepEqual([scopes.needsDirectory(ROUTE), scopes.scopedCount], [false, 1]);
   });
 
-  it('keeps periodic checks and the courier wait while an older store leads the home shard', () => {
+  it('keeps periodic checks and the courier wait while the home shard has no leader', () => {
     const { scopes, stores } = createCluster(0);
     stores.brokerCount = 3;
     const read = (): boolean[] => [scopes.needsDirectory(ROUTE), scopes.deliversLateJoins(ROUTE)];
     assert.deepEqual(read(), [false, true]);
-    stores.getShardLeader = () => 2;
-    scopes.onLeader(0, LEADS_FEATURE.resume);
+    stores.getShardLeader = () => -1;
     assert.deepEqual(read(), [true, false]);
   });
 });

@@ -10,7 +10,7 @@
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import { getSlot } from '../../core/ids.ts';
-import { LEADS_FEATURE, ROUTES_FLAG } from '../../core/wire/record-flags.ts';
+import { ROUTES_FLAG } from '../../core/wire/record-flags.ts';
 import { splitIds } from '../sync/changes.ts';
 import type { DirectoryObserver } from '../methods/contract.ts';
 import type { Route, StoreLink } from './store-link.ts';
@@ -31,8 +31,6 @@ interface RouteScopesOptions {
   readonly timers: Timers;
   /** Routes are scoped if the cluster has at least this many brokers. */
   readonly nodesMin: number;
-  /** Called when a shard reports joins again after a leader that did not. */
-  readonly onReportsResumed?: () => void;
 }
 
 interface Scope {
@@ -58,10 +56,8 @@ export class RouteScopes {
   /** Keyed by handle. A route without an entry is global. */
   readonly #scopes = new Map<number, Scope>();
   readonly #bySlot = new Map<number, Set<Scope>>();
-  /** The stores that have announced LEADS_FEATURE.scopes, each with all of its features. */
-  readonly #supporting = new Map<number, number>();
-  /** The shards whose latest leader has not announced it. */
-  readonly #silentShards = new Set<number>();
+  /** The stores whose current Link has requested membership reports. */
+  readonly #reporting = new Set<number>();
   /** The shard count in each current leader's `joinsConfirmed` record. */
   readonly #confirmedJoins = new Map<number, number>();
   /** The latest result of `listConfirmedShards`. */
@@ -82,14 +78,10 @@ export class RouteScopes {
     return count;
   }
 
-  /** Whether the cluster is large and the store supports scoped routes and presence. */
+  /** Whether the cluster is large and the store reports joins, so that routes and presence are scoped. */
   isEnabled(store: number): boolean {
     const { stores, nodesMin } = this.#options;
-    return stores.brokerCount >= nodesMin && this.#supporting.has(store);
-  }
-
-  sendsPresenceNotices(store: number): boolean {
-    return ((this.#supporting.get(store) ?? 0) & LEADS_FEATURE.presenceNotices) !== 0;
+    return stores.brokerCount >= nodesMin && this.#reporting.has(store);
   }
 
   onJoinsConfirmed(shard: number, shardCount: number): void {
@@ -202,27 +194,21 @@ export class RouteScopes {
 
   /** Sends a new Link its share of the gateway's routes. */
   onDial(store: number, routes: readonly Route[]): void {
-    this.#supporting.delete(store);
+    this.#reporting.delete(store);
     const held = routes.filter(
       ({ handle }) => this.#scopes.get(handle)?.holders?.has(store) ?? true,
     );
     this.#options.stores.links[store]?.addRoutes(held, ROUTES_FLAG.all);
   }
 
-  /** Call this before resuming the shard's feed. `features` is a set of LEADS_FEATURE bits. */
-  onLeader(shard: number, features: number): void {
+  /** Call this before resuming the shard's feed. */
+  onLeader(shard: number): void {
     const { stores } = this.#options;
     const store = stores.getShardLeader(shard);
     this.#confirmedJoins.delete(shard);
     this.#confirmed = undefined;
-    if ((features & LEADS_FEATURE.scopes) === 0) {
-      this.#silentShards.add(shard);
-      this.#widen(this.#listByHome(shard));
-    } else {
-      if (!this.#supporting.has(store)) stores.links[store]?.addRoutes([], ROUTES_FLAG.scoped);
-      this.#supporting.set(store, features);
-      if (this.#silentShards.delete(shard)) this.#options.onReportsResumed?.();
-    }
+    if (!this.#reporting.has(store)) stores.links[store]?.addRoutes([], ROUTES_FLAG.scoped);
+    this.#reporting.add(store);
     if (this.#scopes.size === 0) return;
     const added: Route[] = [];
     for (const { route, holders } of this.#listByShard(shard)) {
@@ -323,7 +309,7 @@ export class RouteScopes {
   }
 
   #reportsJoins(route: Route): boolean {
-    return this.#supporting.has(this.#options.stores.getShardLeader(this.#getHome(route)));
+    return this.#reporting.has(this.#options.stores.getShardLeader(this.#getHome(route)));
   }
 
   #getHome({ user }: Pick<Route, 'user'>): number {

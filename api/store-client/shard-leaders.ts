@@ -129,11 +129,11 @@ export class ShardLeaders {
     return this.#stores[shard] ?? NO_STORE;
   }
 
-  /** Records that the store leads the shard in `term`. The term is 0 for older stores, which do not report it. */
+  /** Records that the store leads the shard in `term`. */
   setLeader(shard: number, store: number, term: number): boolean {
     this.#engineDownChecks.delete(shard);
     this.#stoppedChecks.delete(shard);
-    if (this.#isSingle || (term > 0 && term < (this.#terms[shard] ?? 0))) return false;
+    if (this.#isSingle || term < (this.#terms[shard] ?? 0)) return false;
     this.#stores[shard] = store;
     this.#terms[shard] = term;
     this.#version++;

@@ -71,8 +71,8 @@ interface StoresOptions extends StoreLinksOptions {
   readonly onDial?: (store: number) => void;
   /** Called when a Link is established or re-established. In a cluster, that is when the store first sends records. */
   readonly onConnected?: (store: number, isFirst: boolean) => void;
-  /** Called when a store announces that it leads a shard, before the feed resumes. `features` has LEADS_FEATURE bits. */
-  readonly onLeader?: (shard: number, features: number) => void;
+  /** Called when a store announces that it leads a shard, before the feed resumes. */
+  readonly onLeader?: (shard: number) => void;
   /** `answer` is empty unless the notice contains the change, and is only valid until the callback returns. */
   readonly onPresenceChange?: (store: number, since: number, answer: Uint8Array) => void;
   /** If absent, each leader change and each new Link causes a `resync`. */
@@ -582,8 +582,8 @@ export class Stores implements Metered {
     const link = this.#links[store];
     // Resume the feed before resending requests, so that their results follow the replay.
     if (link !== undefined && this.#leaders.get(shard) === store) {
-      this.#options.onLeader?.(shard, extraAt(slab, at));
-      feeds?.onLeader(shard, link, extraAt(slab, at));
+      this.#options.onLeader?.(shard);
+      feeds?.onLeader(shard, link);
     }
     if (!isNew) return;
     this.#isHeld[shard] = 0;

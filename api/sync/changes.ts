@@ -177,8 +177,7 @@ export function* fetchViews(
 ): Routine<Shallow<ViewsAnswer>> {
   if (conversations.length === 0)
     return { conversations: [], recent: [], answered: 0, places: [], recentPlaces: [] };
-  const views = yield* shallowQuery(buildViewsQuery(caller, conversations, messages));
-  return { ...views, answered: countReturned(views, conversations) };
+  return yield* shallowQuery(buildViewsQuery(caller, conversations, messages));
 }
 
 function buildViewsQuery(
@@ -198,14 +197,6 @@ function buildViewsQuery(
   };
 }
 
-/** A store running an older version always responds for all conversations and leaves `answered` at 0. */
-function countReturned(
-  { answered }: { readonly answered: number },
-  requested: readonly unknown[],
-): number {
-  return answered > 0 ? answered : requested.length;
-}
-
 /**
  * Filters the given conversations down to those that the caller is still not a member of. The caller may have been
  * re-added (and notified) since the directory was read, and if we sent a stale removal after that, it would never be
@@ -216,7 +207,7 @@ export function* filterStillLeft(caller: Caller, left: readonly Uint8Array[]): R
   for (let at = 0; at < left.length;) {
     const entries = left.slice(at, at + VIEWS_MAX).map((conversation) => ({ conversation }));
     const views = yield* query(buildViewsQuery(caller, entries, { each: 0, of: 0 }));
-    const answered = countReturned(views, entries);
+    const { answered } = views;
     const open = new Set(views.conversations.map(({ conversationId }) => conversationId));
     for (const { conversation } of entries.slice(0, answered)) {
       const id = encodeId('cnv', conversation);

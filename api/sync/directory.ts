@@ -1,5 +1,4 @@
 /** Reads a user's directory, which is the list of conversations that is derived from the account log. */
-import { ParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer, DirectoryQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -12,20 +11,15 @@ type DirectoryOptions = Partial<Omit<Plain<DirectoryQuery>, 'sinceAccountSequenc
 
 /**
  * Without options, the result includes every join and leave committed before the call, and the call fails if any shard
- * is unavailable. A store that runs an older version always behaves that way.
+ * is unavailable.
  */
 export function* readDirectory(
   caller: Caller,
   sinceAccountSequence: number,
   options: DirectoryOptions = {},
 ): Routine<Directory> {
-  const header = { method: 'Link.Directory', key: caller.user, caller } as const;
-  try {
-    return yield* query({ ...header, request: { sinceAccountSequence, ...options } });
-  } catch (error) {
-    if (!(error instanceof ParleyError) || error.reason !== 'UNKNOWN_FIELD') throw error;
-    return yield* query({ ...header, request: { sinceAccountSequence } });
-  }
+  const request = { sinceAccountSequence, ...options };
+  return yield* query({ method: 'Link.Directory', key: caller.user, caller, request });
 }
 
 /** Returns the concatenated raw IDs of the user's conversations, without waiting for any courier. */

@@ -32,7 +32,7 @@ export const DAILY_MAX = {
 /** Mentions are free in a private group of up to this size, and a new account can notify all of a channel of this size. */
 export const SMALL_GROUP_MEMBERS_MAX = 25;
 
-/** The reason is final, so clients do not hold back later messages, and released clients display its `text`. */
+/** The reason is final, so clients do not hold back later messages, and they display its `text`. */
 export function spamError(
   limit: string,
   text: string,

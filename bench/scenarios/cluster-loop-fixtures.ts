@@ -88,7 +88,7 @@ export class PresenceGateway {
           time.soon(() => done({ bytes, index: 0 }));
         },
       },
-      scopes: { isEnabled: () => true, sendsPresenceNotices: () => true },
+      scopes: { isEnabled: () => true },
       identity: {
         getPresenceSettings: (users) => {
           const settings = { version: 1, lastSeenTimeMs: 1, friendsOnly: false };

@@ -168,7 +168,7 @@ describe('a service subscription during a failover', () => {
     assert.deepEqual(listReads(script), [5]);
   });
 
-  it('sends no page without rows to a released client', () => {
+  it('sends no page without rows unless the subscriber requests early positions', () => {
     mock.timers.enable({ apis: ['setTimeout'] });
     const script = new ScriptedSubscriber([{ conversationId: otherId }, { conversationId }]);
     script.reads.shift();

@@ -128,7 +128,7 @@ class Subscriber {
   readonly #catchingUp: Set<FollowedConversation>;
   /** The conversations to read when the stream has room again. */
   readonly #deferred = new Set<FollowedConversation>();
-  /** Sent with the next response, because released clients expect rows, a gap or `caughtUp` in each one. */
+  /** Sent with the next response, because subscribers expect rows, a gap or `caughtUp` in each one. */
   readonly #positions: Fields<SubscriptionPosition>[] = [];
   #positionTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -218,7 +218,7 @@ class Subscriber {
     followed.through = sequence;
     const { conversationId, conversationKey, epoch } = followed;
     this.#positions.push({ conversationId, conversationKey, cursor: { epoch, sequence } });
-    // Released clients expect a row in every page, and 0.6.0 nodes would reject a new request field.
+    // Other subscribers expect a row in every page.
     if (this.#stream.metadata.get('parley-positions')[0] !== 'early') return;
     this.#positionTimer ??= setTimeout(() => {
       this.#write({

@@ -152,9 +152,8 @@ export class Arrivals {
       this.#inFlight.delete(connection);
       this.#contested.delete(connection);
     }
-    // Do not retry. Either this gateway has stopped, or the leader is running an older version, in which case all
-    // positions will be announced to the next leader.
-    if (reason === 'DRAINING' || reason === 'PROTOCOL_UNSUPPORTED') return;
+    // This gateway has stopped.
+    if (reason === 'DRAINING') return;
     this.#options.timers.after(AGAIN_MS, () => {
       for (const connection of batch) this.onAdmitted(connection);
     });

@@ -217,14 +217,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         ...options,
         hasUsers: () => this.#routes.userCount > 0,
         onResumed: (shard) => this.#recover(shard, 'resumed'),
-        onResync: (shard) => this.#recover(shard, 'resync'),
       }),
       onPush: (kind, at, slab) => this.#fanOut.handleRecord(kind, at, slab),
       onSlabDone: () => this.#armFlush(),
       onDial: (store) => this.#onStoreDial(store),
       onSplit: (shardCount) => this.#feed.grow(shardCount),
-      onLeader: (shard, features) => {
-        this.#scopes.onLeader(shard, features);
+      onLeader: (shard) => {
+        this.#scopes.onLeader(shard);
         this.presence.onLeader(shard);
       },
       onPresenceChange: (store, since, answer) => this.presence.onStoreChange(store, since, answer),
@@ -574,7 +573,6 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       stores: this.stores,
       timers: this.#options.timers,
       nodesMin: this.#options.limits.scopedRoutesNodesMin,
-      onReportsResumed: () => this.surroundings.checks.checkAll(),
     });
   }
 

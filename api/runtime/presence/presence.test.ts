@@ -3,7 +3,6 @@ import { describe, it } from 'mocha';
 import type { PresenceNotifier } from '../../../broker/runtime/contract.ts';
 import { PresenceTracker } from '../../../broker/service/presence-tracker.ts';
 import { EMPTY, hex } from '../../../core/bytes.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, newRawId, getSlot } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -39,7 +38,7 @@ class Watcher {
 /** The gateways and stores of one cluster, which communicate only through queries. */
 class Cluster {
   readonly time = new VirtualTime();
-  boards: (PresenceTracker | undefined)[] = [this.board(), this.board()];
+  boards = [this.board(), this.board()];
   leader = 0;
   /** Shards led by a store other than `leader`. */
   readonly apart = new Map<number, number>();
@@ -47,8 +46,7 @@ class Cluster {
   /** The number of states in all responses. */
   states = 0;
   isScoped = false;
-  hasNotices = true;
-  /** False for a store or gateway of 0.6.0. */
+  /** If false, every notice is empty, as when a change does not fit or the Link is busy. */
   carriesChanges = true;
   /** Runs after a store has built a response, and before the gateway receives it. */
   beforeResponse: (() => void) | undefined;
@@ -77,9 +75,9 @@ class Cluster {
       const target = this.getLeader(getShard(key));
       this.time.soon(() => {
         const board = this.boards[target];
-        if (board === undefined) return done(new ParleyError('PROTOCOL_UNSUPPORTED', 'old'));
+        assert.ok(board !== undefined);
         const question = input.decode(bytes) as unknown as Plain<PresenceQuery>;
-        const response = board.respond(question, this.hasNotices ? notifiers[target] : undefined);
+        const response = board.respond(question, notifiers[target]);
         if (response.anew === true) this.resets++;
         this.states += response.states?.length ?? 0;
         const answer = output.encode(response as Uint8Array).slice();
@@ -97,7 +95,7 @@ class Cluster {
           return getLeadersVersion();
         },
       },
-      scopes: { isEnabled: () => this.isScoped, sendsPresenceNotices: () => this.hasNotices },
+      scopes: { isEnabled: () => this.isScoped },
       identity: {
         getPresenceSettings: (users) =>
           Promise.resolve(users.flatMap((user) => this.accounts.get(hex(user)) ?? [])),
@@ -313,18 +311,6 @@ describe('presence (R050, R053, R054, R055)', () => {
     );
   });
 
-  it('shows users as offline on a store that runs the previous version', async () => {
-    const { cluster, near, far, bob } = createFixture();
-    cluster.boards[0] = undefined;
-    near.onUserConnect(ANN);
-    far.watch(bob, [ANN]);
-    await cluster.time.advance(2_000);
-    assert.equal(bob.last, 'offline');
-    cluster.leader = 1;
-    await cluster.time.advance(3_000);
-    assert.equal(bob.last, 'online');
-  });
-
   it('does not visit other users for a connect or a round', async () => {
     const { cluster, near, bob } = createFixture();
     let reads = 0;
@@ -370,10 +356,10 @@ describe('presence (R050, R053, R054, R055)', () => {
 
 describe('presence in a large cluster', () => {
   /** Bob watches Ann, who is online. */
-  async function startWatching(hasNotices = true) {
+  async function startWatching() {
     const fixture = createFixture();
     const { cluster, near, far, bob } = fixture;
-    Object.assign(cluster, { isScoped: true, hasNotices });
+    cluster.isScoped = true;
     near.onUserConnect(ANN);
     far.watch(bob, [ANN]);
     await cluster.time.advance(2_000);
@@ -443,13 +429,6 @@ describe('presence in a large cluster', () => {
     reportAnn(cluster, 'busy', 2);
     await cluster.time.advance(500);
     assert.equal(bob.last, 'busy');
-  });
-
-  it('keeps polling a store that sends no notices', async () => {
-    const { cluster, near, bob } = await startWatching(false);
-    near.left(ANN, 0, true);
-    await cluster.time.advance(1_900);
-    assert.equal(bob.last, 'offline');
   });
 
   it('does not start over after more unrelated changes than the store keeps', async () => {

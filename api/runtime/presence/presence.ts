@@ -1,7 +1,6 @@
 /**
  * Tracks presence across all gateways. Twice per second, the gateway sends one combined report and query to each store
- * that leads the shard of a local or watched user (`broker/service/presence-tracker.ts`). Lost reports are resent. A
- * store running an older version does not track presence, so its users appear offline.
+ * that leads the shard of a local or watched user (`broker/service/presence-tracker.ts`). Lost reports are resent.
  *
  * In a large cluster, the gateway skips a store until a report is due. The store sends each change in a notice. If
  * the notice is empty or out of order, the gateway queries the store instead.
@@ -14,11 +13,8 @@ import { takeFirst } from '../../../core/collections/chunks.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getSlot } from '../../../core/ids.ts';
-import type { Fields, Plain } from '../../../proto/codec.ts';
-import type {
-  PresenceAnswer,
-  PresenceReport,
-} from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { PresenceAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { joinIds } from '../../sync/changes.ts';
 import { hashText } from '../../sync/listing.ts';
 import { getQuery } from '../../codecs/methods.ts';
@@ -39,7 +35,7 @@ interface PresenceOptions {
   /** If false, presence is not reported to anyone and the stores are not queried. */
   readonly isOn: boolean;
   /** A store for which scopes are enabled returns only the changes of local and watched users. */
-  readonly scopes: Pick<RouteScopes, 'isEnabled' | 'sendsPresenceNotices'>;
+  readonly scopes: Pick<RouteScopes, 'isEnabled'>;
 }
 
 interface StoreQuery {
@@ -254,7 +250,7 @@ export class Presence {
     const turnMs = this.#getTimeToTurn(store);
     const reports = due.map((user) => this.#local.buildReport(user, scoped ? turnMs : undefined));
     this.#inFlight.add(store);
-    if (scoped && scopes.sendsPresenceNotices(store)) this.#unread.delete(store);
+    if (scoped) this.#unread.delete(store);
     else this.#unread.add(store);
     // The cluster has grown, and the store does not know yet whom this gateway watches.
     if (scoped && this.#wasScoped[store] === false) this.#resetStore(store);
@@ -276,7 +272,8 @@ export class Presence {
       const hasMoved = stores.getShardLeader(this.#getShard(key)) !== store;
       if (outcome instanceof ParleyError || hasMoved) {
         this.#unread.add(store);
-        return this.#onQueryError(outcome, reports, users);
+        this.#local.onReported(reports, false);
+        return this.#watched.scheduleQuery(users, 0);
       }
       this.#local.onReported(reports, true);
       this.#onResponse(store, users, outcome.bytes);
@@ -288,21 +285,6 @@ export class Presence {
   #getTimeToTurn(store: number): number {
     const { server, clock } = this.#options;
     return HEARTBEAT_MS - ((clock.monotonicMs() + hashText(`${store} ${server}`)) % HEARTBEAT_MS);
-  }
-
-  #onQueryError(
-    error: unknown,
-    reports: readonly Fields<PresenceReport>[],
-    users: readonly Uint8Array[],
-  ): void {
-    if (!(error instanceof ParleyError) || error.reason !== 'PROTOCOL_UNSUPPORTED') {
-      this.#local.onReported(reports, false);
-      this.#watched.scheduleQuery(users, 0);
-      return;
-    }
-    // The leader is running an older version. Reporting and querying start over when there is a new leader.
-    this.#local.onReported(reports, true);
-    this.#markAbsent(users);
   }
 
   #onResponse(store: number, users: readonly Uint8Array[], bytes: Uint8Array): void {

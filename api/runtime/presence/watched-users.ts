@@ -44,7 +44,7 @@ const FRIENDS = 'friends/';
 const RETOLD_MS = 2_000;
 const THERE: ReadonlySet<string> = new Set(['online', 'away', 'busy']);
 
-/** Encodes a status for reporting to a leader. Older stores and gateways treat a prefixed status as offline. */
+/** Encodes a status for reporting to a leader. */
 export function encodeStatus(status: string, friendsOnly: boolean): string {
   return friendsOnly && THERE.has(status) ? `${FRIENDS}${status}` : status;
 }
@@ -123,7 +123,7 @@ export class WatchedUsers {
     if (watched === undefined || (watched.settleMs > 0 && this.#mayBeUnreported(state)))
       return false;
     const version = state?.version ?? watched.version;
-    // An older store, or a gateway that has missed the change, may still report the user's previous status.
+    // A gateway that has missed the change may still report the user's previous status.
     if (watched.settleMs > 0 && version < watched.version) return false;
     watched.version = version;
     const { shown } = watched;

@@ -55,7 +55,6 @@ class Fixture {
   readonly lost = createIn(this.down);
   open = [this.healthy, this.lost];
   left: Uint8Array[] = [];
-  isOldStore = false;
 
   constructor() {
     this.script.positions.fill(50);
@@ -149,9 +148,8 @@ class Fixture {
     return { conversations: ids.map((conversationId) => ({ conversationId })), recent: [] };
   }
 
-  #readDirectory({ allowPartial = false, skipShards = [] }: Request): object {
+  #readDirectory({ skipShards = [] }: Request): object {
     const down = this.script.unavailableShards;
-    if (allowPartial && this.isOldStore) return new ParleyError('UNKNOWN_FIELD', '#2');
     if (down.has(this.home) || [...down].some((shard) => !skipShards.includes(shard)))
       return SHARD_DOWN;
     return {
@@ -334,9 +332,8 @@ describe('a conversation list with an unavailable shard', () => {
     assert.equal(fixture.list({ pageToken }), undefined, 'a strict list rejects the page token');
   });
 
-  it('is complete when all shards are available, also from a store that runs an older version', () => {
+  it('is complete when all shards are available', () => {
     const fixture = new Fixture();
-    fixture.isOldStore = true;
     fixture.script.connect();
     fixture.recover();
     const page = fixture.list({ allowPartial: true });

@@ -42,9 +42,4 @@ describe('pages of conversations by last message', () => {
     });
     assert.equal(calls, 2);
   });
-
-  it('accept a page token from an older version', async () => {
-    const page = await pageByLastMessage({ pageSize: 0, pageToken: '498' }, list);
-    assert.deepEqual(page, { conversations: BY_CHANGE.slice(498), nextPageToken: '' });
-  });
 });

@@ -19,7 +19,7 @@ interface Entry extends TimePosition {
   readonly source: { readonly number: number; readonly token: string };
 }
 
-/** Contains the sort key of the last result and the underlying list's page token. Older tokens only contain the page token. */
+/** Contains the sort key of the last result and the underlying list's page token. That list validates any other text. */
 const PAGE_TOKEN = /^(\d{1,15})\.(\w+)\.(.*)$/;
 
 export async function pageByLastMessage(

@@ -17,11 +17,6 @@ const server = new ServerUnderTest({
   },
 });
 const push = new FakeWebPush();
-/** Clients of 0.3.0 send this after every unanswered call. */
-const MISSED_CALL = {
-  text: { body: 'Missed voice call' },
-  custom: { schema: 'parley.call/1', data: btoa('missed voice 0') },
-};
 
 class CallUser extends RestUser {
   participantId = randomUUID();
@@ -185,8 +180,6 @@ describe('calls', () => {
     for (const user of [ana, late]) await user.act('leave', call);
     assert.deepEqual(await bo.listRings(), []);
 
-    await ana.sendMessage(conversationId, MISSED_CALL);
-    assert.equal(await bo.countUnread(conversationId), 0);
     await ana.sendText(conversationId, 'after the call');
     const listPushes = (): Json[] =>
       push.taken
@@ -196,19 +189,17 @@ describe('calls', () => {
     assert.match(JSON.stringify(listPushes()[0]), /after the call/);
   });
 
-  it('rings a private group of nine but not of ten, and reports a missed call only if it rang', async () => {
+  it('rings a private group of nine but not of ten', async () => {
     const [ana, bo, tenth] = await createUsers();
     const others = await Promise.all(Array.from({ length: 7 }, createUser));
-    for (const [members, ring, unread] of [
-      [[bo, ...others], 'ringing', 1],
-      [[bo, tenth, ...others], '', 0],
+    for (const [members, ring] of [
+      [[bo, ...others], 'ringing'],
+      [[bo, tenth, ...others], ''],
     ] as const) {
       const conversationId = await ana.createGroup(members);
       const call = getCall(await ana.ring(conversationId, { silent: true }));
       assert.deepEqual(await bo.listRings(), [ring]);
       await ana.act('leave', call);
-      await ana.sendMessage(conversationId, MISSED_CALL);
-      assert.equal(await bo.countUnread(conversationId), unread);
     }
   });
 

@@ -116,10 +116,6 @@ function createMessageCases(ids: CaseIds): Record<string, SendCase> {
       body: toMessage({ silent: true, expireAfterMs: 3_600_000, fallback: 'hi' }),
     },
     'a poll': { body: toMessage(POLL) },
-    'a missed call in a channel': {
-      body: toMessage({ custom }),
-      outcome: toMessage({ custom, silent: true }),
-    },
     'an origin': {
       body: toMessage({ origin }),
       outcome: 'SCOPE_REQUIRED',
