@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { fromBinary, toBinary } from '@bufbuild/protobuf';
-import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import type { StoreReport } from '../broker/runtime/peers/store-report.ts';
@@ -10,20 +8,12 @@ import type { ReplicaId } from '../core/ids.ts';
 import { NOOP_LOGGER } from '../core/monitoring/observe.ts';
 import { waitFor } from '../core/testing/wait-for.ts';
 import { getCodec } from '../proto/codec.ts';
-import {
-  FeatureLevelSchema,
-  NodeReportSchema,
-  NodeStateSchema,
-} from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import { FeatureLevelSchema, NodeReportSchema } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import { defaultConfig } from '../server/testing/default-config.ts';
 import { createUnconnectedMembership } from '../cluster/membership/testing/unconnected-membership.ts';
 import { ClusterService, type ClusterServiceOptions } from './cluster-service.ts';
 import type { AdminGateway } from './contract.ts';
-import { NODE_METHODS } from '../cluster/links/node-methods.ts';
-
-/** The last field number of NodeState in the first version that supported clustering. */
-const LAST_FIELD_BEFORE = 15;
 
 function createService(...args: Parameters<typeof createOptions>): ClusterService {
   return new ClusterService(createOptions(...args));
@@ -114,7 +104,7 @@ describe('a node with all the connections', () => {
     ];
     const moves: string[] = [];
     const services = cases.map(([name, peer, own]) => {
-      const answer = getCodec(NodeReportSchema).encode({ state: { version: '0.6.0', ...peer } });
+      const answer = getCodec(NodeReportSchema).encode({ state: { version: '0.7.0', ...peer } });
       const gateway: Partial<AdminGateway> = { moveConnections: async () => void moves.push(name) };
       return new ClusterService({
         ...createOptions(answer, false, { clusterRebalanceIntervalMs: 1, ...own }),
@@ -179,20 +169,6 @@ describe('cluster admin service', () => {
     assert.equal(await unreachable([10, 9]), 'it runs an incompatible version');
   });
 
-  it('sends reports that the previous version can read, so that it can find a node to drain to', async () => {
-    const [getNode] = NODE_METHODS;
-    assert.ok(getNode !== undefined);
-    const answer = await createService(new Uint8Array()).handle(getNode.name, new Uint8Array());
-    const { state } = fromBinary(NodeReportSchema, answer);
-    assert.ok(state !== undefined);
-    const reader = new BinaryReader(toBinary(NodeStateSchema, state));
-    while (reader.pos < reader.len) {
-      const [field, wire] = reader.tag();
-      assert.ok(field <= LAST_FIELD_BEFORE, `field ${field}`);
-      reader.skip(wire, field);
-    }
-  });
-
   it('does not drain the last node that serves clients', async () => {
     const unavailable = new ParleyError('SHARD_UNAVAILABLE', 'nobody answers');
     await assert.rejects(
@@ -226,8 +202,8 @@ describe('cluster admin service', () => {
   it('delays a new feature level for nodes that do not support it or do not respond', async () => {
     const encodeLevel = (level: number): Uint8Array =>
       getCodec(FeatureLevelSchema).encode({ level });
-    const old = new ParleyError('PROTOCOL_UNSUPPORTED', 'no method GetFeatureLevel');
-    const answers = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), old];
+    const down = new ParleyError('SHARD_UNAVAILABLE', 'no response');
+    const answers = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), down];
     const known = answers.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
     assert.deepEqual(await Promise.all(known), [true, false, false]);
   });

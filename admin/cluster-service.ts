@@ -152,7 +152,6 @@ export class ClusterService implements ClusterHandlers {
       brokers: () => options.membership.brokers,
       store: () => this.#requireStore(),
       getCalls: (node) => this.getCalls(node),
-      level: () => options.cluster()?.level,
     });
   }
 
@@ -191,7 +190,7 @@ export class ClusterService implements ClusterHandlers {
     rotateSigningKey({
       ...this.#options,
       nodes: this.#options.membership.nodes,
-      getLevel: async (node) => (await this.getCalls(node).getFeatureLevel({})).level,
+      ping: (node) => this.getCalls(node).getFeatureLevel({}),
     });
 
   readonly getNode: ClusterHandlers['getNode'] = async () => {
@@ -219,7 +218,6 @@ export class ClusterService implements ClusterHandlers {
         connections,
         clusterId: known === undefined ? '' : formatIdentity(known),
         clusterNodes: formatNodeList(members, 'broker'),
-        // Nodes running the previous version cannot parse the state if it contains unknown fields.
         clusterReplicas:
           config.clusterReplicas === DEFAULT_REPLICAS ? undefined : config.clusterReplicas,
         accounts: ids && createHash('sha256').update(ids.join()).digest('hex').slice(0, 16),
@@ -468,8 +466,7 @@ export class ClusterService implements ClusterHandlers {
   readonly listTroubles: ClusterHandlers['listTroubles'] = async ({ own }) => {
     if (own) return { troubles: await this.#findLocalProblems() };
     const results = this.#options.membership.nodes.map((node) =>
-      // Ignore errors. The cluster view already reports unresponsive nodes, and older versions do not support listing
-      // problems.
+      // Ignore errors. The cluster view already reports unresponsive nodes.
       this.getCalls(node)
         .listTroubles({ own: true })
         .catch(() => ({ troubles: [] })),

@@ -2,7 +2,7 @@
 import { BUILT_IN } from '../core/rules/application.ts';
 import type { Clock } from '../core/clock.ts';
 import { hex } from '../core/bytes.ts';
-import { ParleyError, fieldError, ignoreReason } from '../core/errors.ts';
+import { ParleyError, fieldError } from '../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../core/ids.ts';
 import { countShards, type ShardCount } from '../core/shard-count.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
@@ -172,9 +172,7 @@ export class GroupService implements GroupHandlers {
     conversation: Plain<Conversation>,
   ): Promise<{ readonly group: Fields<pb.Group>; readonly isDeleted: boolean }> {
     const { broker, applications } = this.#options;
-    // A leader that runs an older version does not know the query.
-    const details = await broker.readDetails(raw).catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
-    const { application: id = BUILT_IN, key = '', deleted = false } = details ?? {};
+    const { application: id, key, deleted } = await broker.readDetails(raw);
     const application = id === BUILT_IN ? '' : (applications.get(id)?.name ?? '');
     return { group: { ...toGroup(conversation), application, key }, isDeleted: deleted };
   }

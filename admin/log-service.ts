@@ -1,7 +1,6 @@
 /** The admin.v1 handlers that report where the shards' logs are stored and move them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isEngineEra } from '../broker/consensus/log-backend.ts';
-import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import type { EngineReport } from '../broker/runtime/log/engine-manager.ts';
 import type { ShardReport, StoreReport } from '../broker/runtime/peers/store-report.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
@@ -30,11 +29,6 @@ interface LogServiceOptions {
   /** Throws while the node is starting. */
   readonly store: () => AdminLogs;
   readonly getCalls: (node: number) => AdminCalls;
-  /**
-   * Returns the highest feature level that the node has reached, or undefined if the node does not yet know which
-   * cluster it belongs to.
-   */
-  readonly level: () => number | undefined;
 }
 
 /** This is shorter than the timeout for calls made over the HTTP port. */
@@ -52,14 +46,9 @@ export class LogService {
     own ? this.#getLocalLogs() : this.#getAllLogs();
 
   readonly stepLogMove: AdminHandlers['stepLogMove'] = async ({ url, check }) => {
-    const { config, store, level } = this.#options;
+    const { config, store } = this.#options;
     if (url !== '') {
       assertLogUrl(url, config);
-      if ((level() ?? FEATURE_LEVEL_MAX) < FEATURE_LEVEL.kept)
-        throw new ParleyError(
-          'FEATURE_DISABLED',
-          'the upgrade is on hold, and the previous version cannot read moved logs: finish the upgrade first',
-        );
       requireSnapshotStorage(config);
     }
     await store().stepLogMove(url === '' ? undefined : url, check);

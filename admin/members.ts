@@ -119,7 +119,7 @@ export class Members implements MemberHandlers {
     if (membership.map?.members.some(({ id }) => id === node) !== true)
       throw new ParleyError(
         'FEATURE_DISABLED',
-        `node ${node} is not in a cluster map yet: finish the upgrade, and start all nodes with the same node lists (parley doctor)`,
+        `node ${node} is not in a cluster map yet: start all nodes with the same node lists (parley doctor)`,
       );
     await this.#assertMajorityRemains(node, membership.map);
     await this.#drain(node);

@@ -10,8 +10,7 @@ import type { Config } from '../platform/config/config-table.ts';
 import { decodeTextFile } from '../core/decode-text.ts';
 
 /** The values of `Trouble.reason`. */
-export type ProblemReason =
-  'log-engine' | 'database' | 'search-engine' | 'search-index' | 'earlier-version';
+export type ProblemReason = 'log-engine' | 'database' | 'search-engine' | 'search-index';
 
 export interface Problem {
   readonly what: string;

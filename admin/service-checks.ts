@@ -56,7 +56,7 @@ export class ServiceChecks {
     const results = await Promise.allSettled(
       nodes.map((node) => this.#getCalls(node).checkServices({ own: true })),
     );
-    // Unresponsive nodes are reported by the cluster view. Older versions do not support these checks.
+    // Unresponsive nodes are reported by the cluster view.
     const responses = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
     return {
       troubles: responses.flatMap(({ troubles }) => troubles),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
+import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import { decodeShardList, encodeShardList } from '../core/shard-count.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { SplitService } from './split-service.ts';
@@ -9,7 +9,7 @@ import { SplitService } from './split-service.ts';
 function split(shards: number, level: number): Promise<unknown> {
   const shardsLed = Array.from({ length: 128 }, (_, shard) => shard);
   const getCalls = (node: number): unknown => ({
-    getFeatureLevel: async () => ({ level: node === 1 ? FEATURE_LEVEL.wideClusters : level }),
+    getFeatureLevel: async () => ({ level: node === 1 ? FEATURE_LEVEL_MAX : level }),
     stepSplit: async () => ({ shards: 128, shardsLed, shardsSplitting: [], replicasUnprepared: 0 }),
   });
   const service = new SplitService({
@@ -22,17 +22,14 @@ function split(shards: number, level: number): Promise<unknown> {
 }
 
 describe('a split beyond 256 shards', () => {
-  it('begins only when every node supports it', async () => {
+  it('begins only when every node has started', async () => {
     const begun = { phase: 'splitting', shards: 256, remaining: 256 };
-    assert.deepEqual(await split(256, FEATURE_LEVEL.hardening), begun);
-    await assert.rejects(split(512, FEATURE_LEVEL.hardening), /node 2 .* its upgrade/);
-    assert.deepEqual(await split(1024, FEATURE_LEVEL.manyShards), begun);
-    await assert.rejects(split(2048, FEATURE_LEVEL.manyShards), /node 2 .* its upgrade/);
-    assert.deepEqual(await split(4096, FEATURE_LEVEL.wideClusters), begun);
-    await assert.rejects(split(8192, FEATURE_LEVEL.wideClusters), /up to 4096/);
+    assert.deepEqual(await split(4096, FEATURE_LEVEL_MAX), begun);
+    await assert.rejects(split(512, FEATURE_LEVEL.first), /node 2 is starting/);
+    await assert.rejects(split(8192, FEATURE_LEVEL_MAX), /up to 4096/);
   });
 
-  it('widens the shard numbers of delivery requests, which older nodes read as bytes', () => {
+  it('widens the shard numbers of delivery requests', () => {
     assert.deepEqual([...encodeShardList([1, 255], 256)], [1, 255]);
     assert.deepEqual([...encodeShardList([1, 1023], 1024)], [1, 0, 255, 3]);
     assert.deepEqual(decodeShardList(Uint8Array.of(1, 255), 256), [1, 255]);

@@ -1,7 +1,7 @@
 /** The admin.v1 handlers that split shards. They keep no state, so any node can continue an interrupted split. */
+import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
 import { SHARDS_MAX } from '../broker/placement/shard-map.ts';
 import type { StoreReport } from '../broker/runtime/peers/store-report.ts';
-import { getSplitLevel } from '../broker/runtime/split/split-level.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { AdminCalls, AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { Problem } from './problems.ts';
@@ -59,7 +59,7 @@ export class SplitService {
     }
     if (target === current) return { phase: 'done', shards: current };
 
-    await this.#assertNodesReady(target);
+    await this.#assertNodesReady();
     const shards = 2 * current;
     const prepared = await Promise.all(brokers.map((node) => this.#stepNode(node, { shards })));
     const remaining = prepared.reduce((sum, { replicasUnprepared }) => sum + replicasUnprepared, 0);
@@ -71,7 +71,7 @@ export class SplitService {
   readonly step: AdminHandlers['stepSplit'] = async ({ shards, begin }) => {
     const store = this.#options.store();
     if (begin) {
-      await this.#assertNodesReady(shards);
+      await this.#assertNodesReady();
       await store.beginSplit(shards);
     }
     const replicasUnprepared = begin || shards === 0 ? 0 : await store.prepareSplit(shards);
@@ -108,16 +108,14 @@ export class SplitService {
       });
   }
 
-  async #assertNodesReady(shards: number): Promise<void> {
+  async #assertNodesReady(): Promise<void> {
     const { nodes, getCalls } = this.#options;
     const checks = nodes().map((node) =>
       getCalls(node)
         .getFeatureLevel({})
         .then(
-          ({ level }) =>
-            level >= getSplitLevel(shards)
-              ? []
-              : [`node ${node} is starting or has not finished its upgrade`],
+          // A node reports the first level until it knows its cluster.
+          ({ level }) => (level === FEATURE_LEVEL.first ? [`node ${node} is starting`] : []),
           () => [`node ${node} is unreachable`],
         ),
     );
@@ -129,6 +127,6 @@ export class SplitService {
 function nodesNotReadyError(cause: string): ParleyError {
   return new ParleyError(
     'SHARD_UNAVAILABLE',
-    `${cause}, and a split needs every node: start or upgrade the nodes that parley doctor names`,
+    `${cause}, and a split needs every node: start the nodes that parley doctor names`,
   );
 }

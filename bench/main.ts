@@ -483,11 +483,6 @@ const program: Command = new Command('bench')
       .choices(['websocket', 'poll', 'connect'])
       .default('websocket'),
   )
-  .addOption(new Option('--carrier <name>').choices(['websocket', 'poll', 'connect']).hideHelp())
-  // `--carrier` is the former name of `--transport`.
-  .on('option:carrier', (value: string) => {
-    program.setOptionValueWithSource('transport', value, 'cli');
-  })
   .action(async (name: string, script: string, options: RunOptions, command: Command) => {
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     checkComparison(name, options);

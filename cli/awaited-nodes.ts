@@ -50,7 +50,7 @@ async function watchNodes(admin: AdminCalls, dataDir: string, signal: AbortSigna
   };
   for (let pauseMs = FIRST_POLL_MS; ; pauseMs = POLL_MS) {
     await sleep(pauseMs, undefined, { signal });
-    // An older server rejects the method, and the command reports any other error itself.
+    // The command reports any error itself.
     const poll = admin.listSlowNodes({}).catch(() => ({ nodes: [] }));
     for (let waitedMs = NOTICE_MS; ; waitedMs += NOTICE_MS) {
       if (await Promise.race([poll, sleep(NOTICE_MS, undefined, { signal })])) break;

@@ -1,10 +1,7 @@
 /** Implements the `parley doctor` command. */
 import { Command } from 'commander';
-import { ignoreReason } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { HealthReport } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
-import { evaluateChecks } from '../admin/health/checks.ts';
-import { UPGRADE_ADVICE } from '../admin/health/contract.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callCluster, UnresponsiveNodeError } from './awaited-nodes.ts';
 import { checkAllFiles } from './check-all-files.ts';
@@ -44,49 +41,12 @@ export function doctorCommand(): Command {
 }
 
 async function fetchReport(admin: AdminCalls, { allFiles }: DoctorOptions): Promise<Report> {
-  const report = (await ifSupported(admin.checkHealth({}))) ?? (await checkOlderServer(admin));
+  const report = await admin.checkHealth({});
   if (allFiles !== true) return report;
   const checks = report.checks.map(async (check) =>
     check.name === 'files' ? checkAllFiles(admin, check) : check,
   );
   return { ...report, checks: await Promise.all(checks) };
-}
-
-/** Evaluates the checks in this process if the program was upgraded but the server has not been restarted. */
-async function checkOlderServer(admin: AdminCalls): Promise<Report> {
-  const cluster = await admin.getCluster({});
-  const [reported, services] = await Promise.all([
-    ifSupported(admin.listTroubles({})),
-    ifSupported(admin.checkServices({})),
-  ]);
-  const unchecked = [
-    {
-      node: 0,
-      what: 'the local node runs an earlier version',
-      advice: UPGRADE_ADVICE,
-      reason: 'earlier-version',
-    },
-  ];
-  return evaluateChecks({
-    nowMs: Date.now(),
-    cluster,
-    map: undefined,
-    outsiders: [],
-    health: new Map(),
-    unchecked,
-    reported: reported?.troubles ?? [],
-    services: {
-      troubles: [],
-      services: [],
-      notes: [],
-      ...services,
-      unchecked: services ? [] : unchecked,
-    },
-  });
-}
-
-function ifSupported<T>(call: Promise<T>): Promise<T | undefined> {
-  return call.catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
 }
 
 function printChecks({ checks, services, nodes }: Report, isHealthy: boolean): void {

@@ -1,6 +1,5 @@
 /** `parley invite …`: manages the invite codes used with PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
-import { ignoreReason } from '../core/errors.ts';
 import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import { DAY } from '../core/units.ts';
 import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects.ts';
@@ -77,16 +76,12 @@ function mailCommand(): Command {
       emails: string[],
       options: JsonOption & { language: string; queue?: boolean; expires?: number },
     ) => {
-      const { language, queue = false, expires } = options;
-      const invites = await callServer(command, async (admin) => {
-        const send = async (ttlMs: number): ReturnType<typeof mailInvites> =>
-          queue
-            ? (await admin.mailInvites({ emails, language, ttlMs, queue })).invites
-            : mailInvites(admin, emails, { language, ttlMs });
-        if (expires !== undefined) return send(expires);
-        // A 0.5.0 server rejects `ttlMs` before it sends anything.
-        return (await send(MAILED_DAYS * DAY).catch(ignoreReason('UNKNOWN_FIELD'))) ?? send(0);
-      });
+      const { language, queue = false, expires: ttlMs = MAILED_DAYS * DAY } = options;
+      const invites = await callServer(command, async (admin) =>
+        queue
+          ? (await admin.mailInvites({ emails, language, ttlMs, queue })).invites
+          : mailInvites(admin, emails, { language, ttlMs }),
+      );
       const success = queue ? 'Queued for' : 'Sent to';
       printResult(options, invites, () => {
         for (const { email, trouble: problem } of invites)

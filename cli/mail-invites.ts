@@ -1,5 +1,4 @@
 /** Emails sign-up links in as many calls as a slow mail server needs. */
-import { ignoreReason } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 
 export async function mailInvites(
@@ -9,11 +8,8 @@ export async function mailInvites(
 ): Promise<Awaited<ReturnType<AdminCalls['mailInvites']>>['invites']> {
   const results = [];
   for (let emails = addresses; emails.length > 0;) {
-    // A 0.4.0 server rejects `allowPartial` before it sends anything.
-    const partial = await admin
-      .mailInvites({ ...options, emails, allowPartial: true })
-      .catch(ignoreReason('UNKNOWN_FIELD'));
-    const { invites, remaining } = partial ?? (await admin.mailInvites({ ...options, emails }));
+    const request = { ...options, emails, allowPartial: true };
+    const { invites, remaining } = await admin.mailInvites(request);
     results.push(...invites);
     emails = remaining;
   }

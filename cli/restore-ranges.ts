@@ -5,11 +5,10 @@ import { formatTimestamp } from './backup-support.ts';
 
 type Range = Pick<Plain<Backup>, 'timeMs' | 'reachTimeMs' | 'reachGap'>;
 
-/** Merges adjacent ranges, and lists the newest first. A server with version 0.4.0 reports no ranges. */
+/** Merges adjacent ranges, and lists the newest first. */
 export function formatRestoreRanges(backups: readonly Range[]): string[] {
   const merged: Range[] = [];
   for (const range of backups.toSorted((a, b) => b.timeMs - a.timeMs)) {
-    if (range.reachTimeMs === 0) return [];
     const newer = merged.at(-1);
     if (newer === undefined || range.timeMs < newer.reachTimeMs) merged.push(range);
     else if (range.reachTimeMs <= newer.reachTimeMs)

@@ -53,7 +53,7 @@ function createCommand(): Command {
   });
 }
 
-/** Prints all tokens without a header row, because scripts have relied on this format since the first version. */
+/** Prints all tokens without a header row, because scripts rely on this format. */
 function listTokensCommand(): Command {
   const command = new Command('list')
     .description('list tokens with their state, creator and last use, but without their secrets')

@@ -285,7 +285,7 @@ async function previewDisabling(
 
 async function disableUser(command: Command, named: string, options: JsonOption): Promise<void> {
   const answer = await callServer(command, async (admin) => {
-    // List first, because disabling revokes sign-up links. A failure, as on an older server, must not prevent disabling.
+    // List first, because disabling revokes sign-up links. A failure must not prevent disabling.
     const found = await admin
       .listDependents({ user: named })
       .catch(() => ({ dependents: [], incomplete: [...KINDS] }));

@@ -7,7 +7,6 @@ describe('disk space', () => {
     for (const sizes of [
       { bsize: 1 << 20, frsize: 4096 },
       { bsize: 4096, frsize: 0 },
-      { bsize: 4096 },
     ])
       assert.deepEqual(toDiskSpace({ ...sizes, bavail: 1, blocks: 2 }), {
         freeBytes: 4096,

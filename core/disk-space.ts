@@ -5,11 +5,11 @@ interface BlockCounts {
   readonly blocks: number;
   /** The preferred transfer size. On virtiofs, which Docker Desktop uses, it is 256 times `frsize`. */
   readonly bsize: number;
-  /** The unit of the counts. Older Node.js versions omit it. */
-  readonly frsize?: number;
+  /** The unit of the counts. */
+  readonly frsize: number;
 }
 
-export function toDiskSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): {
+export function toDiskSpace({ bavail, blocks, bsize, frsize }: BlockCounts): {
   readonly freeBytes: number;
   readonly totalBytes: number;
 } {

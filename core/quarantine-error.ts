@@ -1,4 +1,4 @@
-/** The error for a quarantined conversation or account. Every released client retries its reason with backoff. */
+/** The error for a quarantined conversation or account. Clients retry its reason with backoff. */
 import { ParleyError } from './errors.ts';
 
 const RETRY_MS = 5000;

@@ -3,9 +3,9 @@ import { splitIntoChunks } from './collections/chunks.ts';
 
 /** One shard per slot. */
 export const SHARDS_MAX = 4096;
-/** The limit below feature level 10. */
+/** Above this count, cluster maps and cursors are stored in a compact form. */
 export const NARROW_SHARDS_MAX = 1024;
-/** The limit below feature level 9, whose peers number shards in one byte. */
+/** Up to this count, shard numbers are encoded in one byte. */
 export const BYTE_SHARDS_MAX = 256;
 
 /** A fixed number of partitions, or a function that returns the cluster's current shard count. */

@@ -71,6 +71,7 @@ function createFacts(reports: readonly Fields<NodeHealth>[], shards = [SHARD]): 
     health: new Map(reports.map((report, i) => [i + 1, codec.decode(codec.encode(report))])),
     unchecked: [],
     reported: [],
+    losses: { losses: [], splits: [], unchecked: [], repairing: false },
     services: undefined,
   };
 }
@@ -116,12 +117,20 @@ describe('`parley doctor` findings', () => {
     ],
     [
       'one with another key file',
-      { state: undefined, unreachable: 'it has a different key file' },
+      {
+        state: undefined,
+        unreachable: 'it has a different key file',
+        unreachableReason: 'untrusted',
+      },
       /^2: is unreachable: it has a different key file > copy the key file/,
     ],
     [
       'one with an old certificate',
-      { state: undefined, unreachable: 'its certificate has expired' },
+      {
+        state: undefined,
+        unreachable: 'its certificate has expired',
+        unreachableReason: 'certificate',
+      },
       /^2: is unreachable: its certificate has expired > replace its certificate/,
     ],
     [
@@ -207,12 +216,7 @@ describe('`parley doctor` findings', () => {
     }));
     const problems = findLogProblems(shards, refused, true);
     assert.equal(problems.length, 3);
-    // Version 0.6.0 reports only the text.
-    const variants = problems.flatMap(({ reason, ...text }) => [
-      text,
-      { ...text, what: 'x', reason },
-    ]);
-    for (const problem of variants) {
+    for (const problem of problems) {
       const { what, advice } = problem;
       const reported = [other, { node: 3, ...problem }];
       const lines = getFindings(withState({ notReady: [CUT_OFF] }), leaderless, false, reported);
@@ -227,16 +231,12 @@ describe('`parley doctor` findings', () => {
     }
   });
 
-  for (const problem of [
-    { what: 'x', reason: 'database' },
-    { what: 'cannot use PostgreSQL (PARLEY_POSTGRES_URL): reported by 0.6.0' },
-  ])
-    it(`start with the failed database test "${problem.what}" instead of the generic finding`, () => {
-      const troubles = [{ node: 1, advice: '', ...problem }];
-      const services = { troubles, services: [], notes: [], unchecked: [] };
-      const facts = { ...createFacts([{ database: { error: 'refused' } }]), services };
-      assert.equal(runCheck('database', facts), `failed; 1: ${problem.what}`);
-    });
+  it('start with a failed database test instead of the generic finding', () => {
+    const troubles = [{ node: 1, what: 'x', advice: '', reason: 'database' }];
+    const services = { troubles, services: [], notes: [], unchecked: [] };
+    const facts = { ...createFacts([{ database: { error: 'refused' } }]), services };
+    assert.equal(runCheck('database', facts), 'failed; 1: x');
+  });
 
   it('blame the network for a missing leader only if no node is down', () => {
     assert.match(getFindings({}, leaderless).join(), /> all nodes are running: check the network/);
@@ -333,7 +333,7 @@ describe('health checks', () => {
   });
 
   it('never pass if they could not run', () => {
-    const unchecked = [{ node: 1, what: 'runs 0.3.0', advice: '' }];
+    const unchecked = [{ node: 1, what: 'did not respond', advice: '' }];
     for (const name of ['database', 'quarantine', 'backups', 'files', 'consumers', 'system'])
       assert.equal(runCheck(name, { ...createFacts([]), unchecked }), 'unknown', name);
     for (const name of ['files', 'consumers'])

@@ -7,7 +7,6 @@ import type {
 } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { checkBackups } from './backup-check.ts';
 import { FIX_CAUSE_FIRST, type CheckResult, type Facts, type Finding } from './contract.ts';
-import { hasReason } from './earlier-reasons.ts';
 import {
   diagnoseNode,
   findNodeFaults,
@@ -74,7 +73,7 @@ function checkNodes(facts: Facts): CheckResult {
     summary: `${cluster.nodes.filter(isReachable).length} of ${cluster.nodes.length} responding`,
     notes: [...new Set(listProbes(facts, 'webSockets').flatMap(({ notes }) => notes))],
     troubles: [
-      ...reported.filter((one) => hasReason(one, 'log-engine')),
+      ...reported.filter((one) => one.reason === 'log-engine'),
       ...findNodeFaults(cluster),
       ...outsiders.map((node) => ({
         node,
@@ -90,11 +89,11 @@ function checkDatabase(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   const probes = listProbes(facts, 'database');
   const canSend =
-    !reported.some((one) => hasReason(one, 'log-engine')) &&
+    !reported.some((one) => one.reason === 'log-engine') &&
     findOutages(cluster, true).length === 0 &&
     !cluster.nodes.filter(isReachable).some(isDiskLow);
   // A failed connection test has the exact cause, so it replaces the generic finding.
-  const tested = services?.troubles.filter((one) => hasReason(one, 'database')) ?? [];
+  const tested = services?.troubles.filter((one) => one.reason === 'database') ?? [];
   const failed = probes
     .filter(({ node, error }) => error !== '' && !tested.some((one) => one.node === node))
     .map(({ node, error }) => ({
@@ -112,9 +111,8 @@ function checkDatabase(facts: Facts): CheckResult {
   };
 }
 
-function checkLosses({ losses: report }: Facts): CheckResult | undefined {
-  if (report === undefined) return undefined;
-  const { losses, splits, unchecked, repairing } = report;
+function checkLosses(facts: Facts): CheckResult {
+  const { losses, splits, unchecked, repairing } = facts.losses;
   const advice = 'follow docs/operate/recover-from-a-failure.md, then run "parley accept-loss"';
   const repair = {
     node: 0,
@@ -213,9 +211,9 @@ function checkSystem(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   // A node's failed connection test already gives the cause of its search index failure.
   const isRedundant = (finding: Finding): boolean =>
-    hasReason(finding, 'search-index') &&
+    finding.reason === 'search-index' &&
     (services?.troubles ?? []).some(
-      (one) => one.node === finding.node && hasReason(one, 'search-engine'),
+      (one) => one.node === finding.node && one.reason === 'search-engine',
     );
   return {
     summary: `disks, clocks, certificates and settings${describeMarking(facts)}`,
@@ -228,7 +226,7 @@ function checkSystem(facts: Facts): CheckResult {
     ],
     troubles: [
       ...cluster.nodes.filter(isReachable).flatMap(diagnoseNode),
-      ...reported.filter((one) => !hasReason(one, 'log-engine') && !isRedundant(one)),
+      ...reported.filter((one) => one.reason !== 'log-engine' && !isRedundant(one)),
     ],
     unchecked: listUnchecked(facts, 'store'),
   };

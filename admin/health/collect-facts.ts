@@ -12,9 +12,8 @@ import type { Membership } from '../../cluster/membership/membership.ts';
 import { buildClusterView, describeUnreachable, type NodeResult } from '../cluster-view.ts';
 import { describeMember } from '../map-service.ts';
 import { describeFailedCheck } from './checks.ts';
-import { FIX_CAUSE_FIRST, UPGRADE_ADVICE, type Facts, type Finding } from './contract.ts';
+import { FIX_CAUSE_FIRST, type Facts, type Finding } from './contract.ts';
 import { withDeadline } from './deadline.ts';
-import { hasReason } from './earlier-reasons.ts';
 import { isReachable } from './node-findings.ts';
 
 export interface FactSources {
@@ -38,11 +37,6 @@ export async function collectFacts(sources: FactSources, routine: boolean): Prom
   const { answers: health, unchecked } = await queryNodes(nodes, (node) =>
     getCalls(node).getNodeHealth({ routine }),
   );
-  // Earlier versions can still list their problems.
-  const { answers: listed } = await queryNodes(
-    nodes.filter(({ node }) => !health.has(node)),
-    (node) => withDeadline(getCalls(node).listTroubles({ own: true }), NODE_MS),
-  );
   const running = new Set([
     ...view.nodes.filter(isReachable).map(({ node }) => node),
     ...[...health.values()].flatMap(({ linkedNodes }) => linkedNodes),
@@ -54,7 +48,7 @@ export async function collectFacts(sources: FactSources, routine: boolean): Prom
     outsiders: [...running].filter((node) => !members.has(node)).toSorted((a, b) => a - b),
     health,
     unchecked,
-    reported: [...health.values(), ...listed.values()].flatMap(({ troubles }) => troubles),
+    reported: [...health.values()].flatMap(({ troubles }) => troubles),
     losses: await losses,
     services: undefined,
   };
@@ -71,7 +65,7 @@ export async function addServiceFacts({ getCalls }: FactSources, facts: Facts): 
   return { ...facts, services: { troubles, services, notes, unchecked } };
 }
 
-/** Omits the nodes of earlier versions, which cannot notice a loss. Never rejects. */
+/** Never rejects. */
 export async function collectLosses(
   { getCalls }: FactSources,
   nodes: readonly Plain<ClusterNode>[],
@@ -86,10 +80,7 @@ export async function collectLosses(
   return {
     losses: [...new Map(losses.map((loss) => [loss.lossId, loss])).values()],
     splits: reports.flatMap(({ splits }) => splits),
-    unchecked: [
-      ...unchecked.filter((one) => !hasReason(one, 'earlier-version')),
-      ...reports.flatMap((report) => report.unchecked),
-    ],
+    unchecked: [...unchecked, ...reports.flatMap((report) => report.unchecked)],
     repairing: reports.some(({ repairing }) => repairing),
   };
 }
@@ -143,15 +134,7 @@ async function queryNodes<T>(
       });
       return [node, answer];
     } catch (thrown) {
-      const { message, details } = toParleyError(thrown);
-      return details['cause'] === 'version'
-        ? {
-            node,
-            what: 'runs an earlier version',
-            advice: UPGRADE_ADVICE,
-            reason: 'earlier-version',
-          }
-        : describeFailedCheck(node, message);
+      return describeFailedCheck(node, toParleyError(thrown).message);
     }
   });
   const results = await Promise.all(queries);

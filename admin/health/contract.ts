@@ -19,7 +19,7 @@ export interface Facts {
   readonly nowMs: number;
   /** Contains every shard, and only the members. */
   readonly cluster: Plain<Cluster>;
-  /** Undefined on a standalone server, and until all brokers support the map. */
+  /** Undefined on a standalone server, and until the brokers have agreed on a map. */
   readonly map: Pick<ClusterMap, 'members' | 'replicas'> | undefined;
   /** The nodes that use the cluster without being members. */
   readonly outsiders: readonly number[];
@@ -28,8 +28,7 @@ export interface Facts {
   readonly unchecked: readonly Finding[];
   /** The problems that the nodes found themselves (problems.ts). */
   readonly reported: readonly Finding[];
-  /** Absent if the local node runs an earlier version. */
-  readonly losses?: Plain<LossReport>;
+  readonly losses: Plain<LossReport>;
   /** Undefined in a routine evaluation. */
   readonly services:
     | (Plain<CheckServicesResponse> & { readonly unchecked: readonly Finding[] })
@@ -51,7 +50,6 @@ export const ACCEPTED_IDS_MAX = 1000;
 export const FIX_CAUSE_FIRST = 'fix the problems above first, then run parley doctor again';
 export const MISSING_FILES_ADVICE =
   'check that PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL names the same storage on every node, and copy the files there from their previous location (such as data/media) or restore a backup; to list them, run "parley doctor --all-files"; if they are gone for good, run "parley accept-loss"';
-export const UPGRADE_ADVICE = 'upgrade and restart that node; this is expected during an upgrade';
 
 /** Starts each note that `parley app tighten` repeats. */
 export const REMAINING_ACCESS = 'Remaining workspace access:';

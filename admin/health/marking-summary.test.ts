@@ -16,9 +16,4 @@ describe("doctor's summary of background marking", () => {
       '; background marking is active on nodes 2, 4; turned off on node 1; not available with this Node version on node 3',
     );
   });
-
-  it('says nothing about the nodes of earlier versions', () => {
-    assert.equal(describeNodes(''), '');
-    assert.equal(describeNodes('', 'active'), '; background marking is active on node 2');
-  });
 });

@@ -3,7 +3,6 @@ import type { Plain } from '../../proto/codec.ts';
 import type { Cluster, ClusterNode, NodeState } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { DEFAULT_REPLICAS } from '../cluster-view.ts';
 import { FIX_CAUSE_FIRST, type Finding } from './contract.ts';
-import { getUnreachableReason } from './earlier-reasons.ts';
 import { formatIdList } from './wording.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 import { OUTDATED } from '../../cluster/links/outdated-nodes.ts';
@@ -91,7 +90,7 @@ function diagnoseUnreachable(member: Node): Finding {
 }
 
 function getAdvice(node: Node): string {
-  const reason = getUnreachableReason(node);
+  const reason = node.unreachableReason;
   if (reason === 'untrusted')
     return 'copy the key file from a working node to that machine and restart the node; if you use your own certificates, check that PARLEY_NODE_TLS_CA_FILE contains their CA on every node';
   if (reason === 'certificate')

@@ -80,6 +80,7 @@ describe('the advice for a cluster that has outgrown its settings', () => {
       health: new Map([1, 2].map((node) => [node, codec.decode(codec.encode(report))])),
       unchecked: [],
       reported: [],
+      losses: { losses: [], splits: [], unchecked: [], repairing: false },
       services: undefined,
     }).checks.find(({ name }) => name === 'system');
     assert.deepEqual(

@@ -121,11 +121,7 @@ export function describeMissingTimes(
       (receipt.deliveredThrough >= sequence && receipt.messageDeliveredTimeMs === 0) ||
       (receipt.readThrough >= sequence && receipt.messageReadTimeMs === 0),
   );
-  return isMissing
-    ? [
-        'some delivery and read times: they are kept only for recent messages, and not during an upgrade',
-      ]
-    : [];
+  return isMissing ? ['some delivery and read times: they are kept only for recent messages'] : [];
 }
 
 /** The first delivery takes its time from the log, which survives restarts. The gateways' records add the devices. */

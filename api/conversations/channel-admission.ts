@@ -2,7 +2,7 @@
  * Any member of the workspace can join a channel, so membership must not be enough to open it to an application's users.
  * The log enforces the same rule for guests, but it does not know which users belong to an application.
  */
-import { isZero, sameBytes } from '../../core/bytes.ts';
+import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -44,8 +44,7 @@ export function* authorizeChannelInvite(
   creator: Uint8Array,
   caller: Caller,
 ): Routine<void> {
-  // Brokers that do not report the creator have no channels.
-  if (isZero(creator) || !(yield* isAppUser(caller))) return;
+  if (!(yield* isAppUser(caller))) return;
   const conversationId = encodeId('cnv', key);
   const conversation = yield* readAsMember(encodeId('usr', creator), conversationId, caller);
   // The log rejects the invitation of a former member.

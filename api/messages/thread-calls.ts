@@ -93,7 +93,7 @@ function* listThreads(
   );
   const positions = answers.flatMap((answer) => answer.threads).sort(compareThreads);
   const threads = [];
-  let reloadAfterReconnect = answers.some((answer) => !answer.syncsFollows);
+  let reloadAfterReconnect = false;
   let bytes = 0;
   let last: ThreadPosition | undefined;
   for (last of positions.slice(0, size)) {

@@ -18,7 +18,7 @@ import { LoadClient } from '../load/load-client.ts';
 import type { BenchOptions, Report } from '../options.ts';
 import { toDirectTarget } from '../load/send-load.ts';
 import type { ServerUnderLoad } from '../load/server-process.ts';
-import { countWrittenRows, queryEmbedded, subtractRows } from '../../tests/harness/written-rows.ts';
+import { countWrittenRows, subtractRows } from '../../tests/harness/written-rows.ts';
 
 const NOTIFIED_PERCENTS = [0, 20, 60];
 const USERS_MIN = 60;
@@ -85,14 +85,11 @@ function sumPushRows(rows: Iterable<readonly [string, number]>): number {
   );
 }
 
-/** Returns the statistics once push has stopped writing. Version 0.4.0 writes again when it merges `changes`. */
+/** Returns the statistics once push has stopped writing. */
 async function waitForLastWrite(dataDir: string): Promise<ReadonlyMap<string, number>> {
   for (let total = -1, changedMs = 0; ; await sleep(1000)) {
     const rows = (await countWrittenRows(dataDir)) ?? new Map<string, number>();
-    const unmerged = rows.has(`${PUSH_SCHEMA}changes`)
-      ? await queryEmbedded(dataDir, `select from ${PUSH_SCHEMA}changes limit 1`)
-      : [];
-    if (sumPushRows(rows) !== total || unmerged.length > 0) changedMs = performance.now();
+    if (sumPushRows(rows) !== total) changedMs = performance.now();
     else if (performance.now() - changedMs > STATISTICS_MS) return rows;
     total = sumPushRows(rows);
   }

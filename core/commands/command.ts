@@ -94,7 +94,7 @@ export const SEND_FLAG = {
   countable: 1,
   silent: 2,
   mentionAll: 4,
-  /** `mentions` and `mentionAll` describe an edit's new text. Edits from older gateways do not describe it. */
+  /** `mentions` and `mentionAll` describe an edit's new text. Edits in old logs do not describe it. */
   replacesMentions: 8,
   outbox: 16,
   /** Rejects an edit if its target already has one. */
@@ -182,7 +182,7 @@ export interface GroupSettings {
   readonly slowModeMs: number;
 }
 
-/** Kept apart from `GroupSettings`, which released clients replace as a whole. Requires feature level `hardening`. */
+/** Kept apart from `GroupSettings`, which clients replace as a whole. Requires feature level `hardening`. */
 export interface ConversationProperties {
   readonly channel: boolean;
   readonly archived: boolean;
@@ -251,7 +251,7 @@ export interface CloseConversationCommand extends GroupChange {
   readonly kind: typeof COMMAND_KIND.closeConversation;
 }
 
-/** The value of `notify` for an explicit `all`. Earlier versions store it unchanged and report it as `all`. */
+/** The value of `notify` for an explicit `all`. */
 export const NOTIFY_OVERRIDE = 3;
 
 /**
@@ -339,7 +339,7 @@ export interface OpenGroupDmCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.openGroupDm;
   /** Includes the caller. */
   readonly users: readonly Uint8Array[];
-  /** The name that released clients show. */
+  /** The name for clients that do not list the members. */
   readonly name: string;
   /** True if the caller blocked one of the users or the reverse. Nobody can then join. */
   readonly isBlocked: boolean;
@@ -370,7 +370,7 @@ export interface UpsertGroupCommand extends GroupChange {
   readonly extension?: UpsertExtension | undefined;
 }
 
-/** Older replicas ignore these fields, so the proposer checks for feature level `applications`. */
+/** Log entries below feature level `applications` lack these fields. */
 export interface UpsertExtension {
   readonly type?: string | undefined;
   /** A JSON merge patch. */
@@ -522,13 +522,9 @@ export type Command =
   | SplitCommand
   | QuarantineCommand;
 
-/**
- * The body kind that commands use for expiring messages. The resulting row is an ordinary message. Newer replicas
- * reject expiring messages until all replicas support expiry, but replicas running the first release would ignore the
- * expiry time and append the message. Using a kind that they do not recognize makes them reject it too.
- */
+/** The body kind that stored commands use for expiring messages. The resulting row is an ordinary message. */
 const EXPIRING = 7;
-/** Thread replies have their own body kinds for the same reason. The root follows the body as a u53. */
+/** Thread replies also have their own body kinds. The root follows the body as a u53. */
 const REPLY = 8;
 const ENCRYPTED_REPLY = 9;
 const THREAD_ROOT_BYTES = 8;

@@ -1,4 +1,4 @@
-/** The entity types of cards. The color is part of the type, because released nodes cannot decode new entity fields. */
+/** The entity types of cards. Stored rows have the color in the type, not in a field of the entity. */
 export const CARD_TYPES = [
   'card',
   'card_red',

@@ -31,7 +31,6 @@ export class ChatCompletionError extends Error {
 
   constructor(reason: ChatCompletionFailure, detail = '', options: FailureOptions = {}) {
     const excerpt = detail.slice(0, DETAIL_LENGTH_MAX).trim();
-    // Programs for version 0.6.0 read the status and the body from the message.
     const summary = reason === 'http' ? `HTTP ${options.status}` : MESSAGES[reason];
     super(excerpt === '' && reason !== 'http' ? summary : `${summary}: ${excerpt}`, options);
     this.status = options.status ?? 0;

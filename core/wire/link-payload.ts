@@ -101,7 +101,7 @@ export function encodeReceipts(receipts: ReceiptsPayload, out: ByteWriter): void
       }
       return;
     case 'thread':
-      // Older gateways fail on an unknown kind, so a thread follows an empty list of counts.
+      // A thread has no kind of its own. It follows an empty list of counts.
       out.u8(1).u16(0).u53(receipts.root).u53(receipts.head);
       out.u32(receipts.replyCount).u53(receipts.lastSequence).u53(receipts.lastTimeMs);
       out.u8(Number(receipts.following)).u53(receipts.readThrough).u32(receipts.unreadCount);

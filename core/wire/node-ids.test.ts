@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { prependNodeIds, splitNodeIds } from './node-ids.ts';
 
 describe('a list of node IDs in a record', () => {
-  it('has one byte per ID, as in 0.4.0, unless an ID needs two', () => {
+  it('has one byte per ID unless an ID needs two', () => {
     const rest = Uint8Array.of(9);
     for (const { ids, flags, bytes } of [
       { ids: [1, 255], flags: 0, bytes: [1, 255, 9] },

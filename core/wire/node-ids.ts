@@ -1,7 +1,7 @@
 /** Node IDs have 16 bits. Formats keep their one-byte form as long as every ID in them fits. */
 
 export const NODE_ID_MAX = 65_535;
-/** The limit below feature level 10. */
+/** The highest ID of the one-byte form. */
 export const BYTE_NODE_ID_MAX = 255;
 
 /** The record flag for a list of u16 values. Without it, each ID is a u8. */

@@ -52,7 +52,7 @@ export const QUERY = {
 
 /**
  * Queries that a leader forwards to gateways. They share the number space of QUERY, and carry the ID that selects the
- * shard in place of the caller. Older stores reject them with PROTOCOL_UNSUPPORTED.
+ * shard in place of the caller.
  */
 export const RELAY_QUERY = {
   /** Takes a hint (user-hint.ts) and returns nothing. */
@@ -73,7 +73,7 @@ export function advancesSyncPosition(method: number): boolean {
 
 /**
  * A bit in `LoggedQuery.kinds` by which a reader declares that it separates applications. It is not a field, because
- * older stores reject unknown fields.
+ * a store rejects fields that its version does not know.
  */
 export const LOGGED_WITH_APPLICATIONS: number = 1 << 30;
 /** Another such bit. The reader builds an event for each member, so a page has fewer rows of large groups. */

@@ -6,14 +6,14 @@ export const ROUTES_FLAG = {
   scoped: 2,
   /**
    * The record has no routes. `count` is 1 if the store should defer records on this Link (record.ts), and 0 if it should
-   * stop. Older stores ignore the record. Never combined with other flags.
+   * stop. Never combined with other flags.
    */
   deferral: 8,
-  /** The record has no routes. The gateway accepts `mapVersion`. Older stores ignore the record. */
+  /** The record has no routes. The gateway accepts `mapVersion`. */
   mapVersions: 16,
 } as const;
 
-/** The bits in `extra` of a `routes` record. Older gateways set none. */
+/** The bits in `extra` of a `routes` record. A gateway sets all of them, because stores of 0.7.0 check them. */
 export const ROUTES_FEATURE = {
   /** The gateway accepts `hint` and `deviceQuery`. */
   relays: 1,
@@ -33,7 +33,7 @@ export const ROW_RECORD_FLAG = {
   largeGroup: 1,
   /** The Link is subscribed to the conversation. */
   subscribed: 2,
-  /** The conversation is not a DM. Versions before 0.6.0 neither set nor read this flag. */
+  /** The conversation is not a DM. */
   group: 4,
 } as const;
 
@@ -46,7 +46,7 @@ export const LEADS_FLAG = {
   stopped: 4,
 } as const;
 
-/** The bits in `extra` of a `leads` record. Older stores set none. */
+/** The bits in `extra` of a `leads` record. A store sets all of them, because gateways of 0.7.0 check them. */
 export const LEADS_FEATURE = {
   /** The store accepts `resume`. */
   resume: 1,

@@ -1,6 +1,6 @@
 /**
  * The part of a `typingOut` record that follows its handles: 16-byte user ID and u8 state. A live preview appends its
- * 16-byte message ID, u53 thread root, u53 reply target and UTF-8 text, which older gateways ignore.
+ * 16-byte message ID, u53 thread root, u53 reply target and UTF-8 text.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { ID_BYTES } from '../ids.ts';

@@ -121,7 +121,7 @@ Notifications.ListActivity: Lists up to 200 mentions, keyword matches, replies i
 Notify.Send: Sends a push notification from a service. The call requires a service token with the \`notify\` scope. \`data\` is passed to the app.
 Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
 Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` sets how many of the newest messages are returned (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` for your own messages.
-Sync.GetAccountSummary: Summarizes the data that \`hint\` frames announce. After a reconnect, compare the response with your copies, and load only those that differ. Requires \`featureLevel\` 12.
+Sync.GetAccountSummary: Summarizes the data that \`hint\` frames announce. After a reconnect, compare the response with your copies, and load only those that differ.
 Session.Open: Starts a session whose frames are fetched with Poll.
 Session.Poll: Waits for frames. A new Poll ends any earlier one.
 Session.Submit: Submits frames, and returns once every frame that has an ID has received its reply.
@@ -234,7 +234,7 @@ Attachment.key: The key that decrypts a file encrypted by the sender. Empty if t
 Attachment.digest: For an encrypted file, the \`sha256\` that its Media must have.
 Attachment.mimeType: The file type as declared by the sender.
 Attachment.waveform: For a voice message, up to 100 volume samples from 0 to 255, spread over its duration.
-Attachment.thumbnail: A small rendition of a photo, made by the sender, to show until the photo is opened. Requires \`featureLevel\` 11.
+Attachment.thumbnail: A small rendition of a photo, made by the sender, to show until the photo is opened.
 Thumbnail: A separate file that belongs to the same message as its attachment. It is encrypted, with its own key, exactly when the attachment is.
 Thumbnail.mimeType: \`image/jpeg\`, \`image/png\` or \`image/webp\`.
 Thumbnail.sizeBytes: The size before encryption, at most 256 KiB.
@@ -386,7 +386,7 @@ SendRequest.outboxId: The random UUID of a local outbox database. Empty for call
 SendRequest.clientSeq: A counter that increases with each send from this outbox to this conversation. Gaps are allowed.
 SendRequest.after: The preceding send in the pipeline, or 0 if this is the outbox's first send in this conversation.
 SendRequest.clientMessageId: A UUID that the sender assigns to the message. It is visible to everyone.
-SendRequest.knownSequence: The conversation's latest sequence when the message was queued. If the conversation has since been deleted and created again, the send fails with \`CONVERSATION_UNKNOWN\`. Requires \`featureLevel\` 11.
+SendRequest.knownSequence: The conversation's latest sequence when the message was queued. If the conversation has since been deleted and created again, the send fails with \`CONVERSATION_UNKNOWN\`.
 Commit: The response to a send, returned once the message is durable on a quorum.
 Commit.queued: The number of recipients who are not currently connected.
 Commit.replayed: True if the send had already been accepted and this is the original response.
@@ -654,7 +654,7 @@ UpdateThreadRequest.following: Unchanged if absent. If you start to follow and a
 UpdateThreadRequest.readThrough: The sequence of the last reply that you have read. The marker never moves back.
 ListThreadsRequest.pageSize: From 1 to 100. Defaults to 30.
 ListThreadsResponse.unreadThreads: The number of followed threads that have unread replies.
-ListThreadsResponse.reloadAfterReconnect: From \`featureLevel\` 12, the list changes only if sync reports a change to a conversation. If this field is true, as during an upgrade, load the list again after the next reconnect anyway.
+ListThreadsResponse.reloadAfterReconnect: The list changes only if sync reports a change to a conversation. If this field is true, a thread could not be read, so load the list again after the next reconnect anyway.
 UserRecord.value: Empty if the record was deleted.
 UserRecord.revision: Increases with every change to any of your records.
 PutUserDataRequest.kind: \`draft\`, \`saved\`, \`unread\`, \`folder\` or \`folderItem\`.
@@ -960,7 +960,7 @@ Assignment.shards: The member's share. Drop the waiting events of other shards. 
 Assignment.seeks: How often an operator has moved the group. If this number grows, drop all waiting events.
 Assignment.eventShards: The shard of each event in the response.
 ReadTopicResponse.position: The position after the last event. Commit it once you have processed the events.
-ReadTopicResponse.assignment: Present if you set \`readAhead\`, once every node runs version 0.7.0 or later.
+ReadTopicResponse.assignment: Present if you set \`readAhead\`.
 SubscribeTopicRequest.from: Same as in ReadTopicRequest.
 SubscribeTopicRequest.progressTimeoutMs: A member with uncommitted events loses its share if it neither commits nor renews for this long. From 1,000 to 3,600,000. The default of 60,000 applies only if the group commits every page, and grows after a late commit.
 SubscribeTopicResponse.position: The position after the last event. Commit it once you have processed the events.

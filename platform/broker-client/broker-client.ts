@@ -19,7 +19,6 @@ import type {
   Conversations,
 } from './broker-queries.ts';
 import type { QuarantineItem } from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
-import { ignoreQuarantined } from '../../core/quarantine-error.ts';
 import { decodeInSlices } from '../system/time-slices.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
 import type { Caller, Commit } from '../../api/methods/caller.ts';
@@ -116,10 +115,12 @@ export class BrokerClient {
 
   /** Returns the conversations that the user is or was a member of. */
   async listConversations(user: Uint8Array): Promise<readonly Uint8Array[]> {
-    // Older stores reject the field, and have no quarantines.
-    const { open, left } =
-      (await this.query('Link.Directory', user, {}, user).catch(ignoreQuarantined)) ??
-      (await this.query('Link.Directory', user, { allowQuarantined: true }, user));
+    const { open, left } = await this.query(
+      'Link.Directory',
+      user,
+      { allowQuarantined: true },
+      user,
+    );
     return [...splitRawIds(open), ...splitRawIds(left)];
   }
 
@@ -182,17 +183,11 @@ export class BrokerClient {
     shard: number,
     search: Fields<ChannelsQuery>,
   ): Promise<readonly string[]> {
-    try {
-      const { matches } = await this.query('Link.Channels', getSettingsKey(shard), {
-        ...search,
-        shard,
-      });
-      return matches.map(({ conversationId }) => conversationId);
-    } catch (error) {
-      // A shard whose leader runs an older version cannot have channels yet.
-      if (error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED') return [];
-      throw error;
-    }
+    const { matches } = await this.query('Link.Channels', getSettingsKey(shard), {
+      ...search,
+      shard,
+    });
+    return matches.map(({ conversationId }) => conversationId);
   }
 
   async isQuarantined(conversation: Uint8Array): Promise<boolean> {
@@ -216,14 +211,7 @@ export class BrokerClient {
     shard: number,
     involving: Uint8Array = new Uint8Array(0),
   ): Promise<readonly Plain<QuarantineItem>[]> {
-    try {
-      return (await this.query('Link.Quarantine', getSettingsKey(shard), { shard, involving }))
-        .items;
-    } catch (error) {
-      // A shard whose leader runs an older version has no quarantines.
-      if (error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED') return [];
-      throw error;
-    }
+    return (await this.query('Link.Quarantine', getSettingsKey(shard), { shard, involving })).items;
   }
 
   /** Yields the rows that were erased while the conversation was on hold, page by page. */

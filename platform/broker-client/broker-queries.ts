@@ -38,7 +38,6 @@ export interface ConversationPages {
   readonly reactions: PageQuery<messages.ListReactionsRequest, messages.ListReactionsResponse>;
 }
 
-/** These queries require FEATURE_LEVEL.searchTail. */
 export interface SearchQueries {
   /** Includes each conversation's newest and oldest row. */
   readonly readChanges: Journal['readChanges'];

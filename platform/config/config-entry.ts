@@ -10,7 +10,7 @@ interface EntryBase {
   readonly doc: string;
   /** Whether the setting can be changed without restarting the server. */
   readonly reloadable: boolean;
-  /** Rewrites the text, or each item of a list, before it is checked. A live setting has none: older nodes read its text. */
+  /** Rewrites the text, or each item of a list, before it is checked. A live setting has none: other nodes read its stored text. */
   readonly normalize?: (text: string) => string;
 }
 

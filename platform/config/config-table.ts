@@ -944,12 +944,6 @@ export const CONFIG_TABLE = {
     ['off', 'on'],
     'Whether signed-in users can open the app, and backends can change nodes, while PostgreSQL cannot commit. During an outage, a superseded refresh token or a session that was revoked seconds earlier can then read and send messages, so [review the risk](../concepts/database-outages.md#open-the-app-during-an-outage).',
   ),
-  refreshGraceMs: integer(
-    10_000,
-    'ms',
-    { min: 0, max: 60_000 },
-    'Deprecated and ignored. It is still accepted so that older configurations keep working. The previous refresh token returns the same successor until the successor is used, with no time limit. Using an older token revokes the session.',
-  ),
   passwordMemoryKib: integer(
     19_456,
     'KiB',
@@ -996,12 +990,6 @@ export const CONFIG_TABLE = {
       'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards, replicas, ca (for https) and api_key (an encoded key instead of the user and password)',
     doc: 'The former value of `PARLEY_SEARCH_URL` while you switch to PostgreSQL or another cluster. That index serves searches until the new index is complete, and is then deleted.',
   }),
-  searchLazyRate: integer(
-    10,
-    'messages/s',
-    { min: 0, max: 10_000_000 },
-    'Deprecated and ignored. It is still accepted so that older configurations keep working. Messages are [indexed within seconds](../concepts/search.md#search-index).',
-  ),
   assistantUrl: address({
     unit: 'http:// or https:// URL without a user name',
     pattern: optional(isWebUrl),

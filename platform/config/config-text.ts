@@ -28,7 +28,7 @@ export function formatLargerUnit(value: number, unit: string): string {
 }
 
 /**
- * Returns NaN for invalid text. A size may have a unit, as in `2GiB` or `1.5 GB`, unless the setting is live: older nodes
+ * Returns NaN for invalid text. A size may have a unit, as in `2GiB` or `1.5 GB`, unless the setting is live: 0.7.0 nodes
  * read those values too.
  */
 export function parseInteger({ unit, reloadable }: IntegerEntry, text: string): number {

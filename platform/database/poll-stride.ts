@@ -1,7 +1,6 @@
 /** Keeps the background queries of a large cluster from filling the primary (docs/decisions/0153-large-clusters-poll-less.md). */
 
 const CLIENTS_PER_STEP = 256;
-/** Version 0.5.0 treats a lease of more than 67 s as expired, which allows at most 16. */
 const STRIDE_MAX = 5;
 
 /** Returns the factor by which each of this many nodes or workers lengthens its interval. */

@@ -19,8 +19,6 @@ import type { WorkTrigger } from '../database/work-probe.ts';
 export interface JobKind {
   /** The name in logs, metrics and `doctor`, such as "erasing accounts". */
   readonly name: string;
-  /** The warning that version 0.4.0 logged for a failure. It is logged too, because operators' alerts match it. */
-  readonly formerWarning?: string;
   /** A table that the job cannot work without. Undefined if the job does not use PostgreSQL. */
   readonly table: string | undefined;
 }
@@ -127,13 +125,12 @@ export class Job {
   /** Reports an item, such as "shard 3", until it is cleared. Both arguments are logged, so they must not hold users' content. */
   fail(item: string, cause: string): void {
     if (this.#isStopped) return;
-    const { name, formerWarning, fields, log } = this.#options;
+    const { name, fields, log } = this.#options;
     failureCounts.set(name, (failureCounts.get(name) ?? 0) + 1);
     if (this.#failures.size >= FAILURES_MAX && item !== TURN && !this.#failures.has(item)) return;
     if (![...this.#failures.values()].some((known) => known.cause === cause)) {
       const details = { ...fields, ...(item === TURN ? {} : { item }), cause };
       log.warn(`${name} is delayed; messaging is not affected`, details);
-      if (formerWarning !== undefined) log.warn(formerWarning, details);
     }
     const sinceMs = this.#failures.get(item)?.sinceMs ?? performance.now();
     this.#failures.set(item, { cause, sinceMs });

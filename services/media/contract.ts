@@ -19,11 +19,9 @@ export const SAMPLES_REJECTED = 'the virus scanner rejected a harmless sample';
 
 export const COLLECTION_JOB: JobKind = {
   name: 'removing unreferenced files',
-  formerWarning: 'removing unreferenced files failed and will be retried',
   table: 'media_uses',
 };
 export const PROCESSING_JOB: JobKind = {
   name: 'processing uploaded files',
-  formerWarning: 'file processing is delayed',
   table: 'media',
 };

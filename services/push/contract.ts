@@ -175,6 +175,5 @@ export interface PushThreads extends Metered {
 
 export const PUSH_JOB: JobKind = {
   name: 'sending push notifications',
-  formerWarning: 'push notifications are delayed; messaging continues',
   table: 'parley_consumers.positions',
 };

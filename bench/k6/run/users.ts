@@ -66,8 +66,8 @@ function canManageUsers(runId: string): boolean {
   if (SERVICE_TOKEN === '') return false;
   const { error } = call({ route: `DELETE /v1/server/users/${runId}`, token: SERVICE_TOKEN });
   if (error === undefined) return true;
-  // A token for broker.v1 alone, or a server without the server-side API, still works with sign-up.
-  if (error.reason === 'SCOPE_REQUIRED' || error.reason === 'PROTOCOL_UNSUPPORTED') return false;
+  // A token for broker.v1 alone still works with sign-up.
+  if (error.reason === 'SCOPE_REQUIRED') return false;
   throw new Error(`Cannot create users: ${describeError(error)}`);
 }
 

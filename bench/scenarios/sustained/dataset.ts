@@ -26,8 +26,7 @@ const AGE_MS_MAX = 12 * 3_600_000;
 const SETTLE_MS = 3000;
 const INDEXING_MS_MAX = 120_000;
 const SETTINGS = { PARLEY_PUSH_PRIVATE: 'on' };
-/** Version 0.5.0 would leave the first messages to be indexed during a run. */
-const CREATION_SETTINGS = { PARLEY_RATE_LIMITS: 'off', PARLEY_SEARCH_LAZY_RATE: '10000000' };
+const CREATION_SETTINGS = { PARLEY_RATE_LIMITS: 'off' };
 
 interface Created {
   readonly conversationId: string;

@@ -57,9 +57,9 @@ async function loadSdk(folderUrl: string): Promise<CreateDevice> {
   )) as typeof Machine;
   const { getAttemptTimeoutMs } = (await import(`${folderUrl}/attempt.ts`)) as typeof Attempt;
   const timeoutMs = getAttemptTimeoutMs(SDK_TRANSPORTS);
-  const { LIVE_REFRESH: liveRefresh } = (await import(`${folderUrl}/connection.ts`)) as Partial<
-    typeof Connection
-  >;
+  const { LIVE_REFRESH: liveRefresh } = (await import(
+    `${folderUrl}/connection.ts`
+  )) as typeof Connection;
   return (options) =>
     new Device({ ...options, machine: new ConnectionMachine(timeoutMs), liveRefresh });
 }

@@ -109,7 +109,7 @@ export async function withNode<T>(
   }
 }
 
-/** A node must keep its ports when it restarts. With TLS, version 0.6.0 also needs a fixed port for uWebSockets.js. */
+/** A node must keep its ports when it restarts. */
 async function choosePorts(): Promise<Record<string, string>> {
   const [http, webSocket, grpc] = await findFreePorts(3);
   return {

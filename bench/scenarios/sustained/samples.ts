@@ -22,7 +22,6 @@ export interface Sample {
   readonly rssBytes: number;
   readonly holderRssBytes: number;
   readonly generatorRssBytes: number;
-  /** 0 before version 0.6.0. */
   readonly logEntries: number;
   readonly searchLagSeconds: number;
   readonly gatewayPauseMs: number;

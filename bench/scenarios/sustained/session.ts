@@ -57,8 +57,8 @@ export interface SessionOptions {
   readonly account: Account;
   readonly machine: ConnectionMachine;
   readonly events: SessionEvents;
-  /** The method that the SDK calls on its connection to refresh a token. Before version 0.7.0, it always used HTTP. */
-  readonly liveRefresh: string | undefined;
+  /** The method that the SDK calls on its connection to refresh a token. */
+  readonly liveRefresh: string;
 }
 
 /** Subclasses supply the frames that concern conversations. */
@@ -66,7 +66,7 @@ export abstract class Session {
   readonly #endpoint: Endpoint;
   readonly #machine: ConnectionMachine;
   readonly #events: SessionEvents;
-  readonly #liveRefresh: string | undefined;
+  readonly #liveRefresh: string;
   readonly #pending = new Map<number, (frame: SessionFrame) => void>();
   readonly #timers: Partial<Record<TimerName | 'offline', NodeJS.Timeout | undefined>> = {};
   #accessToken: string;
@@ -234,7 +234,7 @@ export abstract class Session {
   }
 
   async #refreshLive(request: object): Promise<unknown> {
-    if (this.#liveRefresh === undefined || !this.#machine.isReady) return undefined;
+    if (!this.#machine.isReady) return undefined;
     const id = ++this.#lastId;
     this.write({ id, call: { method: this.#liveRefresh, request } });
     return (await this.#waitFor(id)).result;

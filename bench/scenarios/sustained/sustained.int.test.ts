@@ -30,7 +30,6 @@ describe('a device of the sustained benchmark', () => {
   /** `reject` returns the error for a request, if any. The log lists what the device reports, and each `auth`. */
   async function start(
     reject: (frame: ClientFrame) => object | undefined,
-    liveRefresh?: string,
   ): Promise<{ device: Device; log: string[] }> {
     const log: string[] = [];
     const http = createServer((_, response) =>
@@ -63,7 +62,7 @@ describe('a device of the sustained benchmark', () => {
       account: { userId: 'u', deviceId: 'd', accessToken: 'first', refreshToken: 'r' },
       contacts: [],
       machine: new ConnectionMachine(60_000),
-      liveRefresh,
+      liveRefresh: 'Auth.Refresh',
       events: {
         count: record,
         onRetry: record,
@@ -88,16 +87,13 @@ describe('a device of the sustained benchmark', () => {
     await assert.rejects(device.connect(), /cannot connect: SESSION_REVOKED/);
   });
 
-  for (const [path, method, isRejected, token] of [
-    ['over HTTP', undefined, false, 'http'],
-    ['over its WebSocket if the SDK does', 'Auth.Refresh', false, 'live'],
-    ['over HTTP if the WebSocket fails', 'Auth.Refresh', true, 'http'],
+  for (const [path, isRejected, token] of [
+    ['over its WebSocket', false, 'live'],
+    ['over HTTP if the WebSocket fails', true, 'http'],
   ] as const)
     it(`refreshes its token ${path}`, async () => {
-      const { device, log } = await start(
-        ({ call }) =>
-          isRejected && call?.method === method ? { reason: 'OVERLOADED' } : undefined,
-        method,
+      const { device, log } = await start(({ call }) =>
+        isRejected && call?.method === 'Auth.Refresh' ? { reason: 'OVERLOADED' } : undefined,
       );
       await device.connect();
       device.refreshToken();

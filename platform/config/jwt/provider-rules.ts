@@ -29,7 +29,7 @@ const DEFAULT_RULES = [
   },
 ] as const;
 
-/** The rules become part of the settings, so a backend can read them, and nodes of earlier versions enforce them. */
+/** The rules become part of the settings, so a backend can read them. */
 export function addDefaultRules<T extends ProviderSettings>(settings: T): T {
   const added = listMissingDefaults(settings).map(({ rule }) => rule);
   if (added.length === 0) return settings;

@@ -94,6 +94,5 @@ export interface AuditStore {
 
 export const AUDIT_JOB: JobKind = {
   name: 'writing the audit log',
-  formerWarning: 'cannot write the audit log; retrying',
   table: 'audit_log',
 };

@@ -446,7 +446,6 @@ export interface Seen {
 
 export const REVOCATION_JOB: JobKind = {
   name: 'publishing session revocations',
-  formerWarning: 'publishing session revocations failed and will be retried',
   table: 'sessions',
 };
 export const PRELOAD_JOB: JobKind = {
@@ -459,7 +458,6 @@ export const SIGNING_KEY_JOB: JobKind = {
 };
 export const USER_CHANGE_JOB: JobKind = {
   name: 'publishing contact and name changes',
-  formerWarning: 'publishing contact and name changes failed and will be retried',
   table: 'contacts',
 };
 export const PROVIDER_CHECK_JOB: JobKind = {
@@ -468,7 +466,6 @@ export const PROVIDER_CHECK_JOB: JobKind = {
 };
 export const ACCOUNT_CLEANUP_JOB: JobKind = {
   name: 'account cleanup',
-  formerWarning: 'account cleanup failed',
   table: 'sessions',
 };
 export const INVITATION_JOB: JobKind = { name: 'emailing invitations', table: 'signup_codes' };

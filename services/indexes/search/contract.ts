@@ -129,6 +129,5 @@ export const BLOCK_ROWS = 64;
 export const SEARCH_JOB: JobKind = { name: 'search indexing', table: 'parley_consumers.positions' };
 export const INDEX_SWITCH_JOB: JobKind = {
   name: 'search index maintenance',
-  formerWarning: 'search index maintenance failed; messaging is not affected',
   table: 'parley_search.generations',
 };

@@ -179,8 +179,6 @@ for (const format of SOCKETS) {
 describe('conformance of token expiry', () => {
   const server = useDedicatedServer({
     PARLEY_ACCESS_TOKEN_TTL_MS: String(ACCESS_TTL_MS),
-    // Older configurations set this. It no longer has any effect.
-    PARLEY_REFRESH_GRACE_MS: '0',
   });
   closeAfterEach();
 

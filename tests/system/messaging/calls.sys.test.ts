@@ -37,11 +37,6 @@ class CallUser extends RestUser {
     return sent;
   }
 
-  async countUnread(conversationId: string): Promise<number> {
-    const { me } = await this.request('GET', `/v1/conversations/${conversationId}`);
-    return Number((me as Json)['unreadCount'] ?? 0);
-  }
-
   async ring(to: string, fields: Json = {}): Promise<Json> {
     const message = { text: { body: 'Started a call' }, ...fields };
     const { conversationId, sequence } = await this.sendMessage(to, message);

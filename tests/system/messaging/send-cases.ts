@@ -78,7 +78,6 @@ function createMessageCases(ids: CaseIds): Record<string, SendCase> {
     ...{ key: 'Ag==', digest: 'Aw==' },
   };
   const url = 'https://example.com/';
-  const custom = { schema: 'parley.call/1', data: 'e30=' };
   const origin = { timeMs: 1000, sender: 'Cem' };
   const buttons = toMessage({ buttons: [{ buttons: [{ id: 'yes', label: 'Yes' }] }] });
   const event = { kind: 'press', userId: bob, conversationId, sequence: 2, buttonId: 'yes' };
@@ -116,6 +115,7 @@ function createMessageCases(ids: CaseIds): Record<string, SendCase> {
       body: toMessage({ silent: true, expireAfterMs: 3_600_000, fallback: 'hi' }),
     },
     'a poll': { body: toMessage(POLL) },
+    'custom data': { body: toMessage({ custom: { schema: 'example.order/1', data: 'e30=' } }) },
     'an origin': {
       body: toMessage({ origin }),
       outcome: 'SCOPE_REQUIRED',

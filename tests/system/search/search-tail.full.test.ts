@@ -25,7 +25,7 @@ describe('searching messages that are not indexed yet', () => {
 
   before(async () => {
     // This setting used to defer all indexing, and is now ignored.
-    await server.start({ PARLEY_SEARCH_LAZY_RATE: '0', PARLEY_SHARDS: '4' });
+    await server.start({ PARLEY_SHARDS: '4' });
     ana = await MediaClient.signUp(server, 'ana');
     bob = await MediaClient.signUp(server, 'bob');
     for (let n = 0; n < 12; n++) {

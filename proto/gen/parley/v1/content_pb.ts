@@ -553,7 +553,7 @@ export type Attachment = Message<"parley.v1.Attachment"> & {
   waveform: Uint8Array;
 
   /**
-   * A small rendition of a photo, made by the sender, to show until the photo is opened. Requires `featureLevel` 11.
+   * A small rendition of a photo, made by the sender, to show until the photo is opened.
    *
    * @generated from field: parley.v1.Thumbnail thumbnail = 12;
    */

@@ -267,7 +267,7 @@ export type ClusterNode = Message<"parley.admin.v1.ClusterNode"> & {
   unreachable: string;
 
   /**
-   * The code for `unreachable`. One of: no-response, untrusted, certificate, version. Version 0.6.0 omits it.
+   * The code for `unreachable`. One of: no-response, untrusted, certificate, version.
    *
    * @generated from field: optional string unreachable_reason = 15;
    */
@@ -457,16 +457,14 @@ export type NodeState = Message<"parley.admin.v1.NodeState"> & {
   refuses: RefusedNode[];
 
   /**
-   * The node's value of PARLEY_CLUSTER_REPLICAS. 0 means 3, because versions without this field could not parse a state
-   * that contains it.
+   * The node's value of PARLEY_CLUSTER_REPLICAS. 0 means 3.
    *
    * @generated from field: int32 cluster_replicas = 17;
    */
   clusterReplicas: number;
 
   /**
-   * `broker` or `gateway`. Empty means both, because versions without roles could not parse a state that contains this
-   * field.
+   * `broker` or `gateway`. Empty means both.
    *
    * @generated from field: repeated string roles = 18;
    */
@@ -2472,7 +2470,7 @@ export type GetReportRequest = Message<"parley.admin.v1.GetReportRequest"> & {
   reportId: string;
 
   /**
-   * Server versions that can identify the caller fill in this name themselves.
+   * A server that can identify the caller fills in this name itself.
    *
    * @generated from field: string operator = 2;
    */
@@ -4905,7 +4903,7 @@ export const AdminService: GenService<{
   },
   /**
    * Returns the feature level of this node only. Nodes switch to a new format for the data they exchange once all of
-   * them support it. Versions without this method support no feature level.
+   * them support it.
    *
    * @generated from rpc parley.admin.v1.AdminService.GetFeatureLevel
    */
@@ -5046,7 +5044,7 @@ export const AdminService: GenService<{
   /**
    * Advances a split toward the given shard count and returns its progress. Repeat the call until the phase is `done`. A
    * doubling that has begun finishes by itself and cannot be undone. Fails with BAD_FIELD for an invalid count, with
-   * FEATURE_DISABLED while logs are on a log engine, and with SHARD_UNAVAILABLE if a node is down or not upgraded.
+   * FEATURE_DISABLED while logs are on a log engine, and with SHARD_UNAVAILABLE if a node is down or starting.
    *
    * @generated from rpc parley.admin.v1.AdminService.SplitShards
    */
@@ -6067,7 +6065,7 @@ export const AdminService: GenService<{
     output: typeof UserGroupDetailsSchema;
   },
   /**
-   * Fails with FEATURE_DISABLED until every node is upgraded. A server has at most 500 user groups.
+   * A server has at most 500 user groups.
    *
    * @generated from rpc parley.admin.v1.AdminService.CreateUserGroup
    */
@@ -6116,7 +6114,7 @@ export const AdminService: GenService<{
   },
   /**
    * Removes a member, including an owner. Does nothing if the user is not a member. Like the next three methods, it
-   * works in encrypted conversations, and fails with FEATURE_DISABLED until every node is upgraded.
+   * works in encrypted conversations.
    *
    * @generated from rpc parley.admin.v1.AdminService.RemoveGroupMember
    */

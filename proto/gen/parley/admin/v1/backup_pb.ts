@@ -428,7 +428,7 @@ export type BackupTest = Message<"parley.admin.v1.BackupTest"> & {
   skippedShards: number;
 
   /**
-   * Absent in results from 0.4.0 and earlier.
+   * Absent in results that 0.4.0 or earlier stored.
    *
    * @generated from field: parley.admin.v1.BackupCoverage coverage = 7;
    */

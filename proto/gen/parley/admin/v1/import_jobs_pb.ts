@@ -262,7 +262,6 @@ export type ImportNote = Message<"parley.admin.v1.ImportNote"> & {
 
   /**
    * `unclear-access` or `missing-messages` if the import needs a choice, or `task` if the admin has something to do.
-   * Version 0.6.0 omits it.
    *
    * @generated from field: optional string reason = 5;
    */

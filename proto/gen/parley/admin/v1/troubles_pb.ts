@@ -126,8 +126,7 @@ export type Trouble = Message<"parley.admin.v1.Trouble"> & {
   advice: string;
 
   /**
-   * Identifies the problems that affect other checks. One of: log-engine, database, search-engine, search-index,
-   * earlier-version. Version 0.6.0 omits it.
+   * Identifies the problems that affect other checks. One of: log-engine, database, search-engine, search-index.
    *
    * @generated from field: optional string reason = 4;
    */
@@ -351,7 +350,7 @@ export type NodeHealth = Message<"parley.admin.v1.NodeHealth"> & {
   webSockets?: Probe | undefined;
 
   /**
-   * One of: off, unchecked (the version of V8), standby (the heaps are small), active. Version 0.6.0 omits it.
+   * One of: off, unchecked (the version of V8), standby (the heaps are small), active.
    *
    * @generated from field: string background_marking = 12;
    */
@@ -679,7 +678,7 @@ export type ProbeDependenciesResponse = Message<"parley.admin.v1.ProbeDependenci
   canServe: boolean;
 
   /**
-   * True from the node's start until it has confirmed that every shard has the current legal holds. Version 0.6.0 omits it.
+   * True from the node's start until it has confirmed that every shard has the current legal holds.
    *
    * @generated from field: optional bool awaits_holds = 2;
    */

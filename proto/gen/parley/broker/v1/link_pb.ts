@@ -31,8 +31,7 @@ export type DirectoryQuery = Message<"parley.broker.v1.DirectoryQuery"> & {
   sinceAccountSequence: bigint;
 
   /**
-   * Report shards that do not confirm their membership deliveries in `unconfirmed_shards` instead of failing. Older
-   * stores reject this field and the following ones with UNKNOWN_FIELD.
+   * Report shards that do not confirm their membership deliveries in `unconfirmed_shards` instead of failing.
    *
    * @generated from field: bool allow_partial = 2;
    */
@@ -458,7 +457,7 @@ export type ThreadsAnswer = Message<"parley.broker.v1.ThreadsAnswer"> & {
   unreadThreads: number;
 
   /**
-   * True if the shard reports a conversation as changed when the caller follows or unfollows one of its threads.
+   * Always true. Without it, a gateway of 0.7.0 makes its clients reload the list after every reconnect.
    *
    * @generated from field: bool syncs_follows = 3;
    */
@@ -715,7 +714,7 @@ export const FitsAnswerSchema: GenMessage<FitsAnswer> = /*@__PURE__*/
 
 /**
  * Checks whether all replicas of a conversation's shard support a feature level. Used before sending commands that
- * older replicas cannot parse. Fails with FEATURE_DISABLED.
+ * replicas of the previous release cannot parse. Fails with FEATURE_DISABLED.
  *
  * @generated from message parley.broker.v1.LevelQuery
  */
@@ -1186,7 +1185,7 @@ export type JournalQuery = Message<"parley.broker.v1.JournalQuery"> & {
   withRows: boolean;
 
   /**
-   * Whether to return `heads` and `first_kept`. Older stores reject this field with UNKNOWN_FIELD.
+   * Whether to return `heads` and `first_kept`.
    *
    * @generated from field: bool with_heads = 4;
    */
@@ -1763,7 +1762,7 @@ export type Notice = Message<"parley.broker.v1.Notice"> & {
   groupDmUsers: Uint8Array[];
 
   /**
-   * The users whose membership ended in a row after `after`, which includes a deletion. Version 0.4.0 omits them.
+   * The users whose membership ended in a row after `after`, which includes a deletion.
    *
    * @generated from field: repeated bytes left = 25;
    */
@@ -1905,7 +1904,7 @@ export type NoticeMember = Message<"parley.broker.v1.NoticeMember"> & {
 
   /**
    * The messages that the member has hidden. Those up to `after` are listed only if the member made a change after
-   * `since_index`. Version 0.5.0 omits them.
+   * `since_index`.
    *
    * @generated from field: repeated int64 hidden = 12;
    */

@@ -932,7 +932,7 @@ export const ConversationsService: GenService<{
    * { "members": [{ "user": { "userId": "usr_bob", "username": "bob", … }, "role": "admin" }] }
    * ```
    *
-   * Errors: `RATE_LIMITED` (shares the budget of message search), `FEATURE_DISABLED` (an upgrade has not finished).
+   * Errors: `RATE_LIMITED` (shares the budget of message search).
    *
    * @generated from rpc parley.client.v1.ConversationsService.SearchMembers
    */
@@ -1082,9 +1082,8 @@ export const ConversationsService: GenService<{
    * }
    * ```
    *
-   * Errors: `ROLE_REQUIRED`, `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 50 invitations), `FEATURE_DISABLED`
-   * (an invitation without guests before an upgrade from 0.4.0 or earlier has finished), `IDEMPOTENCY_CONFLICT` (you already used
-   * `requestId` with a different `accountsOnly`).
+   * Errors: `ROLE_REQUIRED`, `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 50 invitations), `IDEMPOTENCY_CONFLICT`
+   * (you already used `requestId` with a different `accountsOnly`).
    *
    * @generated from rpc parley.client.v1.ConversationsService.CreateInvite
    */

@@ -65,7 +65,7 @@ export type SendRequest = Message<"parley.client.v1.SendRequest"> & {
 
   /**
    * The conversation's latest sequence when the message was queued. If the conversation has since been deleted and
-   * created again, the send fails with `CONVERSATION_UNKNOWN`. Requires `featureLevel` 11.
+   * created again, the send fails with `CONVERSATION_UNKNOWN`.
    *
    * @generated from field: int64 known_sequence = 7;
    */

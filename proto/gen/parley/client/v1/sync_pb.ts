@@ -473,7 +473,7 @@ export const SyncService: GenService<{
   },
   /**
    * Summarizes the data that `hint` frames announce. After a reconnect, compare the response with your copies, and load
-   * only those that differ. Requires `featureLevel` 12.
+   * only those that differ.
    *
    * @generated from rpc parley.client.v1.SyncService.GetAccountSummary
    */

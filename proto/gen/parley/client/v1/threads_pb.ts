@@ -188,8 +188,8 @@ export type ListThreadsResponse = Message<"parley.client.v1.ListThreadsResponse"
   unreadThreads: number;
 
   /**
-   * From `featureLevel` 12, the list changes only if sync reports a change to a conversation. If this field is true, as
-   * during an upgrade, load the list again after the next reconnect anyway.
+   * The list changes only if sync reports a change to a conversation. If this field is true, a thread could not be
+   * read, so load the list again after the next reconnect anyway.
    *
    * @generated from field: bool reload_after_reconnect = 4;
    */

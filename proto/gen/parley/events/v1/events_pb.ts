@@ -196,7 +196,7 @@ export type ReadTopicResponse = Message<"parley.events.v1.ReadTopicResponse"> & 
   position: string;
 
   /**
-   * Present if you set `read_ahead`, once every node runs version 0.7.0 or later.
+   * Present if you set `read_ahead`.
    *
    * @generated from field: parley.events.v1.Assignment assignment = 3;
    */
