@@ -199,34 +199,12 @@ describe('cluster admin service', () => {
     assert.deepEqual(await other.drainNode({ node: 1 }), { changed: true });
   });
 
-  it('delays a new feature level for nodes that do not support it or do not respond', async () => {
-    const encodeLevel = (level: number): Uint8Array =>
-      getCodec(FeatureLevelSchema).encode({ level });
-    const down = new ParleyError('SHARD_UNAVAILABLE', 'no response');
-    const answers = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), down];
-    const known = answers.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
-    assert.deepEqual(await Promise.all(known), [true, false, false]);
-  });
-
-  it('delays a new feature level while a node holds the upgrade, even a standalone node', async () => {
+  it('reports its own feature level while it holds the upgrade, even as a standalone node', async () => {
     const other = getCodec(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
     for (const isAlone of [false, true]) {
       const held = createService(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
       assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
-      assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
     }
-  });
-
-  it('repeats a feature level check only with the node that was behind', async () => {
-    const service = createService(getCodec(FeatureLevelSchema).encode({ level: 1 }));
-    const getCalls = service.getCalls.bind(service);
-    const called: number[] = [];
-    service.getCalls = (node) => {
-      called.push(node);
-      return getCalls(node);
-    };
-    for (let i = 0; i < 3; i++) assert.equal(await service.haveAllReached(2), false);
-    assert.deepEqual(called, [1, 2, 2, 2]);
   });
 
   it('does not advertise an address that the operator has not configured', async () => {

@@ -132,7 +132,6 @@ export class ClusterService implements ClusterHandlers {
   readonly #losses: LossService;
   readonly health: HealthService;
   #isDrained = false;
-  #nodeBehind: number | undefined;
   #gateways: GatewayDirectory | undefined;
   #balancer: ConnectionBalancer | undefined;
 
@@ -251,24 +250,6 @@ export class ClusterService implements ClusterHandlers {
 
   readonly getFeatureLevel: ClusterHandlers['getFeatureLevel'] = () =>
     Promise.resolve({ level: this.#options.cluster()?.level ?? FEATURE_LEVEL.first });
-
-  /** Whether every node in the cluster is reachable and has reached this feature level. */
-  async haveAllReached(level: number): Promise<boolean> {
-    const { nodes } = this.#options.membership;
-    const hasReached = (node: number): Promise<boolean> =>
-      this.getCalls(node)
-        .getFeatureLevel({})
-        .then(
-          (answer) => answer.level >= level,
-          () => false,
-        );
-    // Callers repeat this check throughout an upgrade, and one node that is still behind decides it.
-    const behind = nodes.find((node) => node === this.#nodeBehind);
-    if (behind !== undefined && !(await hasReached(behind))) return false;
-    const reached = await Promise.all(nodes.map(hasReached));
-    this.#nodeBehind = nodes.find((_, i) => reached[i] === false);
-    return this.#nodeBehind === undefined;
-  }
 
   /** Periodically reports the client-facing addresses of the other nodes that serve clients, until `stop` is called. */
   watchGateways(onAddresses: (others: readonly GatewayAddress[]) => Promise<void>): void {

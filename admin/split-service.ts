@@ -1,5 +1,5 @@
 /** The admin.v1 handlers that split shards. They keep no state, so any node can continue an interrupted split. */
-import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
+import { FEATURE_LEVEL_MIN } from '../broker/conversation/features.ts';
 import { SHARDS_MAX } from '../broker/placement/shard-map.ts';
 import type { StoreReport } from '../broker/runtime/peers/store-report.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
@@ -115,7 +115,7 @@ export class SplitService {
         .getFeatureLevel({})
         .then(
           // A node reports the first level until it knows its cluster.
-          ({ level }) => (level === FEATURE_LEVEL.first ? [`node ${node} is starting`] : []),
+          ({ level }) => (level < FEATURE_LEVEL_MIN ? [`node ${node} is starting`] : []),
           () => [`node ${node} is unreachable`],
         ),
     );

@@ -124,7 +124,6 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
       withPreloaded: (users, lookUp) => options.backends.checkUsers(toUserIds(users), lookUp),
     }),
     surroundings: createSendContext(config, cluster),
-    requireImportSupport: (conversation) => services.broker.requireLevel(conversation),
     runRoutine: (routine) => runRoutine(routine, { ...services, identity }),
     admission,
   });

@@ -32,8 +32,6 @@ export interface PublishDependencies {
     GatewayContext,
     'encodeContent' | 'hashPayload' | 'newUuid' | 'features'
   >;
-  /** Rejects unless all replicas of the conversation support imported messages. */
-  readonly requireImportSupport: (conversation: Uint8Array) => Promise<void>;
   readonly runRoutine: <T>(routine: Routine<T>) => Promise<T>;
 }
 
@@ -90,9 +88,8 @@ function checkUsers(
 async function buildCheckedCommand(
   send: PreparedSend,
   caller: Caller,
-  { requireImportSupport, runRoutine, token }: PublishDependencies & { readonly token: TokenReach },
+  { runRoutine, token }: PublishDependencies & { readonly token: TokenReach },
 ): Promise<SendDecision & { readonly command: Uint8Array }> {
-  if (send.isImported) await requireImportSupport(send.conversation);
   const decision = await runRoutine(checkSend(send, caller, { path: SEND_PATHS.publish, token }));
   return { ...decision, command: encodeDecidedSend(send, decision) };
 }

@@ -12,7 +12,6 @@ export function createPublishOptions({
   const calls = new UnaryCalls(runner, surroundings);
   return {
     ...{ stores, users, surroundings },
-    requireImportSupport: () => Promise.resolve(),
     runRoutine: (routine) => calls.runRoutine(routine, { caller: undefined, address: '' }),
     senders: { isDisabled: (_user, done) => done(false), isCached: () => true },
     access: {

@@ -22,7 +22,7 @@ describe('the broker client', () => {
     const outdated = new ParleyError('FEATURE_DISABLED', 'the server upgrade has not finished');
     const stores: Pick<Stores, 'query'> = { query: (_header, _request, done) => done(outdated) };
     const key = Buffer.alloc(16, 0x8f);
-    await assert.rejects(new BrokerClient(stores as Stores).requireLevel(key), outdated);
+    await assert.rejects(new BrokerClient(stores as Stores).requireLevel(key, 13), outdated);
     assert.deepEqual(key, Buffer.alloc(16, 0x8f));
   });
 });

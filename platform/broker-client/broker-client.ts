@@ -1,5 +1,4 @@
 /** The typed client through which services query the broker and propose commands. */
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError, ignoreReason } from '../../core/errors.ts';
@@ -102,11 +101,8 @@ export class BrokerClient {
     };
   }
 
-  /**
-   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID that
-   * belongs to the shard whose feature level should be checked.
-   */
-  async requireLevel(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
+  /** Rejects with FEATURE_DISABLED until a shard has reached the feature level. `key` is any ID in that shard. */
+  async requireLevel(key: Uint8Array, level: number): Promise<void> {
     const conversation = Uint8Array.from(key);
     conversation[6] = 0x80;
     conversation[8] = 0x80;
