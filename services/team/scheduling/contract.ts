@@ -3,6 +3,5 @@ import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export const SCHEDULE_JOB: JobKind = {
   name: 'sending scheduled messages',
-  formerWarning: 'a scheduled item will be retried',
   table: 'scheduled_items',
 };
