@@ -397,7 +397,7 @@ export const CONFIG_TABLE = {
   ),
   upgrade: choice(
     ['finish', 'hold'],
-    'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. Once the server has started with `finish`, older versions cannot open the data (see [Upgrades](../operate/upgrades.md)).',
+    'How a new version treats the data of the previous release. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. Once the server has started with `finish`, older versions cannot open the data (see [Upgrades](../operate/upgrades.md)).',
   ),
   logLevel: choice(
     ['info', 'trace', 'debug', 'warn', 'error', 'fatal', 'silent'],

@@ -1,6 +1,5 @@
 /** Opens the files of one store. Used by the store thread and by `parley recover`. */
 import type { StoreStorage } from '../../broker/runtime/store-options.ts';
-import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import type { WalRecovery } from '../../storage-engine/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
@@ -24,13 +23,12 @@ interface StoreFilesOptions {
   readonly keyFile: KeyEncryptionKey;
   readonly stateCacheBytes: number;
   readonly writeBufferBytes?: number;
-  readonly upgrade: 'finish' | 'hold';
   readonly log: Logger;
 }
 
 /** Does not open any files yet. */
 export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
-  const { directory, keyFile, stateCacheBytes, upgrade, log } = options;
+  const { directory, keyFile, stateCacheBytes, log } = options;
   const disk = new NodeDisk(directory);
   const keys = new KeyRing(disk, keyFile, REAL_RANDOM);
   const state = new RocksStateStore({
@@ -47,11 +45,6 @@ export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
     writeBufferBytes: options.writeBufferBytes,
     compactionThreads: getPoolSizes().compactionThreads,
     onMigrate: () => {
-      if (upgrade === 'hold')
-        throw new ParleyError(
-          'BAD_FIELD',
-          'this upgrade cannot be held: the state store must be converted to a format that the previous version cannot open; copy the data directory for rollback, and start with PARLEY_UPGRADE=finish',
-        );
       log.warn(
         'converting a state store from an older version: it is copied and verified, then the old files are removed; older versions can no longer open it',
         { file: `${directory}/state` },

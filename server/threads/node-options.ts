@@ -82,7 +82,7 @@ export function buildStoreOptions({
     keyFile,
     stateCacheBytes: memory.stateCacheBytes,
     writeBufferBytes: memory.writeBufferBytes,
-    ...pick(config, ['logLevel', 'upgrade']),
+    logLevel: config.logLevel,
     settings: {
       clusterId: cluster.clusterId,
       epoch: cluster.epoch,

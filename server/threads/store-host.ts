@@ -82,7 +82,6 @@ export interface StoreThreadOptions {
   readonly wal: WalOptions;
   readonly stateCacheBytes: number;
   readonly writeBufferBytes: number;
-  readonly upgrade: 'finish' | 'hold';
   readonly logLevel: LogLevel;
   /** The number of this node, and the numbers of all nodes that hold a replica of each shard. */
   readonly node: number;

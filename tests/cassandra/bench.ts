@@ -114,7 +114,6 @@ async function runYear(table: SegmentTable, directory: string): Promise<object> 
     directory,
     keyFile,
     stateCacheBytes: 8 << 20,
-    upgrade: 'finish',
     log: NOOP_LOGGER,
   });
   const archive = new EncryptedArchive(table, keyFile.secret);

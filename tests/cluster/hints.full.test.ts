@@ -29,13 +29,16 @@ describe('change hints across cluster nodes', () => {
 
   it('reach only the other devices that requested them', async () => {
     const writer = await connect(0, 'signUp', ['hints']);
-    const [reader, older] = [await connect(1, 'logIn', ['hints']), await connect(1, 'logIn', [])];
+    const [reader, unsubscribed] = [
+      await connect(1, 'logIn', ['hints']),
+      await connect(1, 'logIn', []),
+    ];
     await writer.call('UserData.Put', { kind: 'draft', key: 'k', value: 'x' });
     await reader.waitFor(({ hint }) => hint?.topic === 'userData');
-    for (const client of [writer, older]) {
+    for (const client of [writer, unsubscribed]) {
       await client.call('UserData.List', {});
       assert.ok(client.frames.every(({ hint }) => hint === undefined));
     }
-    for (const client of [writer, reader, older]) client.sendFrame({ bye: {} });
+    for (const client of [writer, reader, unsubscribed]) client.sendFrame({ bye: {} });
   });
 });

@@ -36,7 +36,7 @@ describe('a backup of one of three nodes', () => {
     const made = await kit.run(['backup', 'to', kit.place], node);
     assert.equal(made.code, 0, made.output);
     assert.match(made.output, /\/backups: .* \d+ accounts/);
-    // Scripts for 0.3.0 name the node's folder.
+    // The path may name a node's folder, as in backups by 0.3.0.
     const restored = await kit.run(['restore', join(kit.place, 'node-2')]);
     assert.equal(restored.code, 0, restored.output);
     await server.start();

@@ -21,7 +21,6 @@ export async function openStubs(dataDir: string, keyPath: string): Promise<Opene
     directory,
     keyFile,
     stateCacheBytes: 8 * MIB,
-    upgrade: 'finish',
     log: NOOP_LOGGER,
   });
   const close = async (): Promise<void> => {
