@@ -78,6 +78,18 @@ describe('the service list', () => {
     for (const { schema } of DECLARATIONS) assert.match(schema?.schema ?? '', /^(parley_\w+)?$/);
   });
 
+  it('declares references only for tables that exist on every server', () => {
+    const referencing = [...TABLES]
+      .filter(([, table]) => table.keepsFile ?? table.keepsSession ?? table.moveSessions)
+      .map(([name]) => name);
+    assert.ok(referencing.includes('scheduled_items'));
+    // A service creates its own schema on first use, and a missing table would fail the whole statement.
+    assert.deepEqual(
+      referencing.filter((name) => name.includes('.')),
+      [],
+    );
+  });
+
   it('backs each erasure rule with a foreign key or a published reason', () => {
     const manual = read('docs/administer/retention-and-privacy.md');
     const cascades = (name: string): boolean =>

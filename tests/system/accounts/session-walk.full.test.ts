@@ -1,4 +1,4 @@
-// @covers platform/jobs/table-walk services/accounts/identity/sessions/session-walk services/push/expired-sessions
+// @covers platform/jobs/table-walk services/accounts/identity/sessions/session-walk services/push/expired-sessions services/team/scheduling/references
 /** Tests the walks over tables of several pages, on nodes that share only PostgreSQL. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
