@@ -63,8 +63,7 @@ const NODE = {
       'administration',
       'noUserIds',
     ),
-    lost_files: durable('keepNewest', 'administration', 'noUserIds'),
-    write_counters: durable('keepNewest', 'administration', 'noUserIds'),
+    write_counters: { ...durable('keepNewest', 'administration', 'noUserIds'), isUncounted: true },
   },
   jobs: [BACKUP_JOB, LOSS_JOB, REPAIR_JOB],
 } as const satisfies Declaration;

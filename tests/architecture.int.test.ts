@@ -98,7 +98,7 @@ const NODE_TABLES = splitWords({
   'platform/config': 'live_settings',
   'platform/jobs': 'table_walks',
   'platform/journal': 'parley_consumers.positions parley_consumers.workers',
-  'services/recovery': 'losses lost_files write_counters',
+  'services/recovery': 'losses write_counters',
   'services/upgrades': 'backfills',
 });
 
@@ -125,7 +125,7 @@ const SHARED_TABLES = splitWords({
 const MAY_NAME_ANY_TABLE = ['platform/database/migrations', 'services/upgrades'];
 
 /** Temporary: SQL in these folders has not moved to its owners yet. Remove a folder to see what remains in it. */
-const NOT_MOVED_YET = ['services/recovery', 'admin/health'];
+const NOT_MOVED_YET = ['admin/health'];
 
 const PURE =
   /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;

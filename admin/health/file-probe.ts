@@ -5,16 +5,16 @@ import type { Plain } from '../../proto/codec.ts';
 import type { CheckFilesResponse } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { omitAcceptedFiles } from '../../services/recovery/inventory/losses.ts';
-import {
-  listRecordedFiles,
-  toRecordedFiles,
-  type RecordedFile,
-} from '../../services/recovery/inventory/recorded-files.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import { openFileStore } from '../../services/recovery/ownership/open-file-store.ts';
+import {
+  type RecordedFile,
+  listRecordedFiles,
+  toRecordedFiles,
+} from '../../services/media/recorded-files.ts';
+import { omitAcceptedFiles } from '../../services/media/lost-files.ts';
 import { MISSING_FILES_ADVICE, type ProbeResult } from './contract.ts';
 
 type GetData = () => { readonly database: Pick<Database, 'query'>; readonly secret: Uint8Array };

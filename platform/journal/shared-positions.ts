@@ -388,3 +388,19 @@ function toPosition(row: Row): ShardPosition | number {
   const walked = typeof row['walked'] === 'string' ? row['walked'] : undefined;
   return { shard, epoch, position, walked, isWhole: row['is_whole'] === true };
 }
+
+/** The table of the workers, and the time until which any of them counts as running. */
+export const WORKER_LEASES = [`${SCHEMA}.workers`, 'max(seen_until)'] as const;
+
+/** Decreases the positions of the consumers whose names match a regular expression, if the table exists. */
+export async function decreasePositions(
+  session: DatabaseSession,
+  consumers: string,
+): Promise<void> {
+  if ((await session.run(`select where to_regclass('${SCHEMA}.positions') is null`)).length > 0)
+    return;
+  await session.run(
+    `update ${SCHEMA}.positions set position = position - 1 where consumer ~ $1 and position > 0`,
+    [consumers],
+  );
+}

@@ -25,11 +25,13 @@ export interface TableDeclaration extends TableRules {
   readonly export: ExportRule;
   readonly erasure: ErasureRule;
   /** The table also changes on an idle server or with every message, so its writes do not raise the write counter. */
-  readonly isUncounted?: true;
-  /** A row shows that the database is in use, even if it has no accounts. */
-  readonly provesUse?: true;
+  readonly isUncounted?: boolean;
+  /** Any row shows that the database is in use, and not only created. */
+  readonly provesUse?: boolean;
+  /** The latest time in these columns dates a copy of the database, if its write counters do not. */
+  readonly activityColumns?: readonly string[];
   /** A derived table with the columns `shard` and `epoch`. `parley recover` deletes the rows of shards that are gone. */
-  readonly hasShardRows?: true;
+  readonly hasShardRows?: boolean;
 }
 
 export function durable(

@@ -12,7 +12,6 @@ import {
 } from '../../services/recovery/backup/create/stored-accounts.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
-import { readAnyRow } from '../../services/recovery/inventory/store-contents.ts';
 import { copyTables, verifyTables } from '../../services/recovery/migration/copy-tables.ts';
 import { EmbeddedPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { CREATE_NOTICES } from '../../platform/database/restore-notices.ts';
@@ -21,6 +20,7 @@ import {
   UNDONE_ERASURES,
 } from '../../services/accounts/identity/erasure/undone-erasures.ts';
 import { SERVICE_TOKENS_RULE } from '../../services/accounts/identity/service-tokens/restore.ts';
+import { readAnyRow } from '../../platform/database/optional-tables.ts';
 
 describe('a restored database', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'parley-restored-'));

@@ -14,6 +14,7 @@ export const MEDIA = {
       'exported',
       'noUserIds',
     ),
+    lost_files: durable('keepNewest', 'administration', 'noUserIds'),
     media_positions: derived('noUserIds'),
     media_quotas: durable('rewindPerUser', 'administration', 'cascade'),
   },

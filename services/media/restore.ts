@@ -1,4 +1,4 @@
-/** Restores the rows of uploaded files, and their references. */
+/** Restores the rows of uploaded files and their references, and handles the files that no backup contains. */
 import {
   type MergeRule,
   type MergedTable,
@@ -7,6 +7,26 @@ import {
   insertMissing,
 } from '../../platform/database/restore-rules.ts';
 import { buildNotice } from '../../platform/database/restore-notices.ts';
+import type { DatabaseSession, Row } from '../../platform/database/database.ts';
+import { toUuid } from '../../platform/database/rows.ts';
+
+const PROCESS_AGAIN = `update media set state = 'processing', renditions = '[]', worked_at = null, claimed_at = null
+  where media_id = $1 and state in ('ready', 'processing') returning 1`;
+const FIND_UNACCEPTED = `select media_id, name, encrypted_name from media
+  where media_id = $1 and not exists (select from lost_files where media_id = $1)`;
+const REPORT_LOST = buildNotice(
+  'lostFiles',
+  'med',
+  'select media_id from media where media_id = $1 and created_at <= $2',
+);
+/**
+ * An older file keeps its row, because the operator may still recover the contents, for example from a bucket's versions.
+ * So does a file whose loss was accepted, although backups list it as deleted.
+ */
+const DISCARD = `with gone as (delete from media where media_id = $1 and created_at > $2
+    and not exists (select from lost_files where media_id = $1) returning uploader_id)
+  update users set picture_media_id = null, version = version + 1, updated_at = now()
+  where user_id in (table gone) and picture_media_id = $1`;
 
 export const MEDIA_RULE: MergeRule = merge(mergeMedia);
 
@@ -52,4 +72,24 @@ function mergeMedia(merged: MergedTable): string[] {
           and min(happened_at) filter (where type = 'media_deleted') > ${at}`,
     ),
   ];
+}
+
+/** Makes the server create a file's renditions again. Returns false if the file's state does not allow it. */
+export async function processAgain(session: DatabaseSession, mediaId: string): Promise<boolean> {
+  return (await session.run(PROCESS_AGAIN, [toUuid('med', mediaId)])).length > 0;
+}
+
+/**
+ * Reports a file that was created up to `end` as lost, and discards a later or deleted one. Returns the row for
+ * `decodeFileName`, unless the file was discarded or its loss was accepted.
+ */
+export async function recordMissingFile(
+  session: DatabaseSession,
+  mediaId: string,
+  { end, isDeleted }: { readonly end: Date | 'infinity'; readonly isDeleted: boolean },
+): Promise<Row | undefined> {
+  const id = toUuid('med', mediaId);
+  await session.run(REPORT_LOST, [id, end]);
+  await session.run(DISCARD, [id, isDeleted ? new Date(0) : end]);
+  return (await session.run(FIND_UNACCEPTED, [id]))[0];
 }

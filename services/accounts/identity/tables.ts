@@ -39,16 +39,22 @@ export const IDENTITY_TABLES = {
   report_acts: durable('keepNewest', 'administration', 'retained'),
   reports: durable('keepNewest', 'administration', 'retained'),
   sealing_keys: durable('keepNewest', 'credentials', 'noUserIds'),
-  service_tokens: durable(
-    async () => (await import('./service-tokens/restore.ts')).SERVICE_TOKENS_RULE,
-    'credentials',
-    'retained',
-  ),
-  sessions: durable(
-    async () => (await import('./sessions/restore.ts')).SESSIONS_RULE,
-    'credentials',
-    'retained',
-  ),
+  service_tokens: {
+    ...durable(
+      async () => (await import('./service-tokens/restore.ts')).SERVICE_TOKENS_RULE,
+      'credentials',
+      'retained',
+    ),
+    provesUse: true,
+  },
+  sessions: {
+    ...durable(
+      async () => (await import('./sessions/restore.ts')).SESSIONS_RULE,
+      'credentials',
+      'retained',
+    ),
+    activityColumns: ['last_seen_at', 'revoked_at'],
+  },
   setup_codes: durable('keepNewest', 'credentials', 'noUserIds'),
   sign_in_steps: durable('discard', 'credentials', 'retained'),
   signup_codes: durable(
@@ -65,6 +71,8 @@ export const IDENTITY_TABLES = {
   user_words: durable('keepNewest', 'recreated', 'cascade'),
   users: {
     ...durable(async () => (await import('./users/restore.ts')).USERS_RULE, 'exported', 'retained'),
+    provesUse: true,
+    activityColumns: ['updated_at'],
     // A profile keeps a file only if the profile's owner uploaded it.
     keepsFile: (file: string) => `select 1 from users p
       where p.picture_media_id = ${file}.media_id and p.user_id = ${file}.uploader_id offset 0`,

@@ -8,14 +8,21 @@ import { RECORDED_ERASURE } from './erasure.ts';
 export const EVENTS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
-    'parley_events.groups': durable(
-      async () => (await import('./restore.ts')).GROUPS_RULE,
-      'integrations',
-      'noUserIds',
-    ),
-    'parley_events.event_losses': durable('keepNewest', 'integrations', 'noUserIds'),
+    'parley_events.groups': {
+      ...durable(
+        async () => (await import('./restore.ts')).GROUPS_RULE,
+        'integrations',
+        'noUserIds',
+      ),
+      isUncounted: true,
+    },
+    'parley_events.event_losses': {
+      ...durable('keepNewest', 'integrations', 'noUserIds'),
+      isUncounted: true,
+    },
     'parley_events.statuses': {
       ...durable('keepNewest', 'integrations', 'erasedByCode'),
+      isUncounted: true,
       onErasure: { deleteBy: 'user_id' },
     },
     'parley_events.recorded': {
@@ -24,6 +31,7 @@ export const EVENTS = {
         'integrations',
         'erasedByCode',
       ),
+      isUncounted: true,
       onErasure: RECORDED_ERASURE,
     },
     'parley_events.streams': temporary('noUserIds'),

@@ -9,6 +9,7 @@ import {
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 
 const GROUPS = 'parley_events.groups';
+const SKIPPED_EVENTS_PER_WRITE = 1_000_000;
 
 export const GROUPS_RULE: MergeRule = {
   ...merge((merged) => [
@@ -54,5 +55,16 @@ async function fitConsumerGroups(
     `update ${GROUPS} g set epoch = $1, position = least(position, s.start)
      from unnest($2::integer[], $3::bigint[]) as s (shard, start) where g.shard = s.shard and g.epoch not in (0, $1)`,
     [epoch, [...starts.keys()], [...starts.values()]],
+  );
+}
+
+/** Call this after the database went back in time, because consumers may have seen the numbers of the lost events. */
+export async function skipEventNumbers(
+  session: DatabaseSession,
+  lostWrites: number,
+): Promise<void> {
+  await session.run(
+    `select setval(s, nextval(s) + $1) from pg_get_serial_sequence(to_regclass('parley_events.recorded')::text, 'number') s`,
+    [lostWrites * SKIPPED_EVENTS_PER_WRITE],
   );
 }

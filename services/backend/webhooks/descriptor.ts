@@ -7,16 +7,22 @@ import { WEBHOOK_JOB, DELIVERY_JOB } from './contract.ts';
 export const WEBHOOKS = {
   schema: { schema: SCHEMA, migrations: MIGRATIONS },
   tables: {
-    'parley_webhooks.webhooks': durable(
-      async () => (await import('./restore.ts')).WEBHOOKS_RULE,
-      'integrations',
-      'retained',
-    ),
-    'parley_webhooks.deliveries': durable(
-      async () => (await import('./restore.ts')).DELIVERIES_RULE,
-      'integrations',
-      'retained',
-    ),
+    'parley_webhooks.webhooks': {
+      ...durable(
+        async () => (await import('./restore.ts')).WEBHOOKS_RULE,
+        'integrations',
+        'retained',
+      ),
+      provesUse: true,
+    },
+    'parley_webhooks.deliveries': {
+      ...durable(
+        async () => (await import('./restore.ts')).DELIVERIES_RULE,
+        'integrations',
+        'retained',
+      ),
+      isUncounted: true,
+    },
   },
   jobs: [WEBHOOK_JOB, DELIVERY_JOB],
   pool: { poolMax: 3 },

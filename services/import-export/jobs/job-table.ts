@@ -12,6 +12,7 @@ import {
 } from './contract.ts';
 import { buildExpiryCheck } from '../../../platform/database/lease-expiry.ts';
 import { buildLeaseEnd } from '../../../platform/jobs/lease.ts';
+import { selectIfExists } from '../../../platform/database/optional-tables.ts';
 
 export const LEASE_MS = 20_000;
 const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
@@ -27,6 +28,15 @@ export const DUE_JOB: string = `import_jobs where case when ${IS_RUNNING} then $
 
 export function toArchiveKey(jobId: string): string {
   return `import-${jobId}`;
+}
+
+/** The table may not exist. */
+export async function hasUnfinishedJob(database: Database): Promise<boolean> {
+  return (
+    (await selectIfExists(database, 'import_jobs', `not (${HAS_ENDED}) as is_unfinished`))[0]?.[
+      'is_unfinished'
+    ] === true
+  );
 }
 
 export class JobTable {

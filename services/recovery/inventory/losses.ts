@@ -1,7 +1,9 @@
 /** Records known losses of data. `parley doctor` fails until the operator accepts each one. */
 import { randomUUID } from 'node:crypto';
 import type { Database } from '../../../platform/database/database.ts';
-import { readId, readText, toUuid } from '../../../platform/database/rows.ts';
+import { readText, toUuid } from '../../../platform/database/rows.ts';
+import { buildAcceptFiles } from '../../media/lost-files.ts';
+import { buildResendHolds } from '../../accounts/identity/erasure/pg-holds.ts';
 
 type Queries = Pick<Database, 'query'>;
 
@@ -59,27 +61,12 @@ export async function acceptLosses(
   database: Queries,
   { lossIds, mediaIds }: Readonly<Record<'lossIds' | 'mediaIds', readonly string[]>>,
 ): Promise<void> {
-  // After a rollback, the shards' legal holds are unknown. Clearing the hash in each digest sends the holds again.
-  const text = `with files as (insert into lost_files select media_id from media where media_id = any($2) on conflict do nothing),
+  // After a rollback, the shards' legal holds are unknown.
+  const text = `with files as (${buildAcceptFiles('$2')}),
       accepted as (update losses set accepted_at = now() where accepted_at is null and loss_id = any($1) returning kind)
-    update hold_shards set digest = overlay(digest placing decode(repeat('00', 32), 'hex') from 1)
-    where exists (select from accepted where kind = 'database')`;
+    ${buildResendHolds("exists (select from accepted where kind = 'database')")}`;
   await database.query({ name: 'losses_accept', text }, [
     lossIds,
     mediaIds.map((id) => toUuid('med', id)),
   ]);
-}
-
-/** Returns the media IDs whose loss has not been accepted. */
-export async function omitAcceptedFiles(
-  database: Queries,
-  mediaIds: readonly string[],
-): Promise<string[]> {
-  if (mediaIds.length === 0) return [];
-  const text = 'select media_id from lost_files where media_id = any($1)';
-  const rows = await database.query({ name: 'losses_files', text, isRead: true }, [
-    mediaIds.map((id) => toUuid('med', id)),
-  ]);
-  const accepted = new Set<string>(rows.map((row) => readId('med', row, 'media_id')));
-  return mediaIds.filter((id) => !accepted.has(id));
 }

@@ -6,6 +6,8 @@ import type { Database, DatabaseSession, Row } from '../../../platform/database/
 import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { acceptLosses, recordLoss } from './losses.ts';
 import { TABLES } from '../../service-list.ts';
+import { skipEventNumbers } from '../../backend/events/restore.ts';
+import { rewindIndexers } from '../../indexes/restore.ts';
 
 type Queries = Pick<Database, 'query'>;
 
@@ -14,16 +16,9 @@ export type WriteCounters = Readonly<Record<string, number>>;
 
 export const TOTAL_WRITES = 'select coalesce(sum(counter), 0) from write_counters';
 
-/** These tables also change on an idle server, or with every message. */
-const UNCOUNTED = /^(write_counters|usage_samples|hold_shards|parley_events\..*|.*\.deliveries)$/;
-/** The event numbers to skip for each lost count, because consumers may have seen them. */
-const SKIPPED_EVENTS = 1_000_000;
-const POSITIONS = 'parley_consumers.positions';
-/** An indexer runs ahead of its saved position, and returns to that position only if it decreases. */
-const REWIND_INDEXES = `update ${POSITIONS} set position = position - 1 where consumer ~ '^(search|queries)' and position > 0`;
-
 export function isCounted(table: string): boolean {
-  return TABLES.get(table)?.kind === 'durable' && !UNCOUNTED.test(table);
+  const { kind, isUncounted } = TABLES.get(table) ?? {};
+  return kind === 'durable' && !isUncounted;
 }
 
 export async function readCounters(database: Queries): Promise<WriteCounters> {
@@ -86,12 +81,8 @@ export function recordRollback(
        on conflict (node) do update set counter = greatest(c.counter, excluded.counter)`,
       [JSON.stringify(known)],
     );
-    await session.run(
-      `select setval(s, nextval(s) + $1) from pg_get_serial_sequence(to_regclass('parley_events.recorded')::text, 'number') s`,
-      [missing * SKIPPED_EVENTS],
-    );
-    if ((await session.run(`select where to_regclass('${POSITIONS}') is not null`)).length > 0)
-      await session.run(REWIND_INDEXES);
+    await skipEventNumbers(session, missing);
+    await rewindIndexers(session);
   };
   return runShortTransaction(database, record);
 }

@@ -7,8 +7,8 @@ import { decodeUuid } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { listLosses, recordLoss, withdrawLoss, type Loss } from '../inventory/losses.ts';
-import { toRecordedFiles } from '../inventory/recorded-files.ts';
 import type { FileRef, FileStore } from '../../media/ports.ts';
+import { listRequiredOriginals } from '../../media/recorded-files.ts';
 import type { KnownWrites } from './known-writes.ts';
 import { SerialTask } from './serial-task.ts';
 
@@ -93,15 +93,9 @@ export class FileWatch {
     return files.filter((_, i) => found[i] === false);
   }
 
-  /** Omits the files that were deleted, or whose loss was accepted. */
   async #listRequired(files: readonly FileRef[]): Promise<readonly FileRef[]> {
     if (files.length === 0) return [];
     await sleep(SETTLE_MS);
-    const text = `select media_id, size_bytes, renditions, state, held, sha256 from media m
-      where media_id = any($1) and not exists (select from lost_files l where l.media_id = m.media_id)`;
-    const rows = await this.#deps
-      .database()
-      .query({ name: 'watched_files', text, isRead: true }, [files.map(({ key }) => key)]);
-    return rows.flatMap((row) => toRecordedFiles(row)[0]?.file ?? []);
+    return listRequiredOriginals(this.#deps.database(), files);
   }
 }

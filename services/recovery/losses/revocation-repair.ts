@@ -6,7 +6,7 @@ import { decodeUuid, encodeId, encodeUuid } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { SYSTEM_USER } from '../../../core/rules/system-user.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
-import type { Database, Row, Value } from '../../../platform/database/database.ts';
+import type { Database } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';
 import {
   createTableQueue,
@@ -14,6 +14,12 @@ import {
   type RowLease,
 } from '../../../platform/jobs/table-queue.ts';
 import type { Queue, Checkpoint } from '../../../platform/jobs/queue-job.ts';
+import {
+  LIST_SESSION_USERS,
+  REVOKE_SESSIONS_AGAIN,
+  SESSION_USERS_AT_ONCE,
+} from '../../accounts/identity/sessions/restore.ts';
+import { REVOKE_TOKENS_AGAIN } from '../../accounts/identity/service-tokens/restore.ts';
 
 interface RepairOptions {
   readonly database: Pick<Database, 'query'>;
@@ -32,7 +38,6 @@ interface Repair {
 
 export const DUE_REPAIRS = 'losses where repair_at <= now()';
 
-const USERS_AT_ONCE = 100;
 const REPAIRS: QueueTable = {
   table: 'losses',
   key: ['loss_id'],
@@ -42,11 +47,6 @@ const REPAIRS: QueueTable = {
   columns: `coalesce(repaired_user_id, '${'0'.repeat(32)}') as after`,
   lease: { column: 'repair_at', durationMs: 5_000 },
 };
-const STATEMENTS = {
-  users: `select distinct user_id from sessions where user_id > $1 and revoked_at is null order by user_id limit ${USERS_AT_ONCE}`,
-  sessions: `update sessions set revoked_at = $2 where session_id = any($1) and revoked_at is null returning user_id as id`,
-  tokens: `update service_tokens set revoked_at = $2 where token_id = any($1) and revoked_at is null returning token_id as id`,
-} as const;
 
 export async function isRepairPending(database: Pick<Database, 'query'>): Promise<boolean> {
   const text = 'select from losses where repair_at is not null';
@@ -71,7 +71,7 @@ export async function repairRevocations(
   for (let after: string | null = repair.after; after !== null;) {
     if (options.signal.aborted) return;
     checkpoint();
-    const ids: string[] = (await run(options, 'users', [after])).map((row) =>
+    const ids: string[] = (await options.database.query(LIST_SESSION_USERS, [after])).map((row) =>
       readText(row, 'user_id'),
     );
     sessions += await revoke(
@@ -79,7 +79,7 @@ export async function repairRevocations(
       'sessions',
       ids.flatMap((id) => decodeUuid(id) ?? []),
     );
-    after = ids[USERS_AT_ONCE - 1] ?? null;
+    after = ids[SESSION_USERS_AT_ONCE - 1] ?? null;
     if (after !== null) await repair.lease.update('repaired_user_id = $1', [after]);
   }
   await repair.lease.release('repaired_user_id = null, repair_at = null');
@@ -92,7 +92,8 @@ async function revoke(
   users: readonly Uint8Array[],
 ): Promise<number> {
   const logged = await Promise.all(users.map((user) => options.listRevokedSessions(user)));
-  const rows = await run(options, kind, [
+  const statement = kind === 'sessions' ? REVOKE_SESSIONS_AGAIN : REVOKE_TOKENS_AGAIN;
+  const rows = await options.database.query(statement, [
     logged.flat().map((id) => encodeUuid(id)),
     new Date(options.nowMs()),
   ]);
@@ -102,12 +103,4 @@ async function revoke(
     options.audit.enqueue({ act: 'revocation.repeated', by: '', from: '', about, outcome: 'done' });
   }
   return rows.length;
-}
-
-function run(
-  { database }: RepairOptions,
-  name: keyof typeof STATEMENTS,
-  values: readonly Value[],
-): Promise<readonly Row[]> {
-  return database.query({ name: `repair_${name}`, text: STATEMENTS[name] }, values);
 }

@@ -4,16 +4,16 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { sameBytes } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { SNAPSHOT_FOLDER, type BackupStorage } from '../backup/contract.ts';
-import type { Database, Statement } from '../../../platform/database/database.ts';
-import { readText } from '../../../platform/database/rows.ts';
-import {
-  listRecordedFiles,
-  toRecordedFiles,
-  type RecordedFile,
-} from '../inventory/recorded-files.ts';
-import { isAcceptedAsLost, readAnyRow, recordsFiles } from '../inventory/store-contents.ts';
+import type { Database } from '../../../platform/database/database.ts';
 import type { FileRef, FileStore } from '../../media/ports.ts';
 import { writeWholeFile } from '../../media/write-file.ts';
+import {
+  type RecordedFile,
+  listRecordedFiles,
+  findRecordedFiles,
+  recordsFiles,
+} from '../../media/recorded-files.ts';
+import { isAcceptedAsLost } from '../../media/lost-files.ts';
 
 export interface FileStores {
   readonly database: Database;
@@ -34,20 +34,6 @@ export interface FileTotals {
 const FILES_AT_ONCE = 4;
 const MISSING_IDS_MAX = 10;
 const JOURNAL_KEY = /^[\w-]*([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
-const FIND_MEDIA: Statement = {
-  name: 'migration_find_media',
-  text: 'select * from media where media_id = $1',
-  isRead: true,
-};
-const LIST_UPLOADS: Statement = {
-  name: 'migration_list_uploads',
-  text: "select media_id from media where state = 'uploading' and media_id > $1 order by media_id limit 500",
-  isRead: true,
-};
-const RESTART_UPLOAD: Statement = {
-  name: 'migration_restart_upload',
-  text: 'update media set upload_id = $2, part_hashes = null where media_id = $1',
-};
 
 /** Counts the recorded files, and finds those that neither store has. Writes nothing. */
 export function surveyFiles({ database, from, to }: FileStores): Promise<FileTotals> {
@@ -73,19 +59,6 @@ export async function copyFiles(
     });
   } finally {
     await journal.close();
-  }
-}
-
-/** Reopens unfinished uploads in the new store. Their clients upload the parts again. */
-export async function restartUploads({ database, to }: FileStores): Promise<void> {
-  if (!(await readAnyRow(database, 'media'))) return;
-  for (let key = '0'.repeat(32); ;) {
-    const rows = await database.query(LIST_UPLOADS, [key]);
-    if (rows.length === 0) return;
-    for (const row of rows) {
-      key = readText(row, 'media_id');
-      await database.query(RESTART_UPLOAD, [key, await to.begin(key)]);
-    }
   }
 }
 
@@ -166,7 +139,7 @@ async function removeDeletedCopies(
   for await (const key of (await open(journalPath)).readLines()) {
     const uuid = JOURNAL_KEY.exec(key)?.[1];
     if (uuid === undefined) continue;
-    const recorded = (await database.query(FIND_MEDIA, [uuid])).flatMap(toRecordedFiles);
+    const recorded = await findRecordedFiles(database, uuid);
     if (!recorded.some(({ file }) => file.key === key))
       await to.remove({ key, uploadId: '', sizeBytes: 0 });
   }

@@ -8,12 +8,12 @@ import { ParleyError } from '../../../core/errors.ts';
 import { listTables, type ComponentSchema } from '../../../platform/database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../../platform/database/database.ts';
 import { migrate, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
+import { readAnyRow } from '../../../platform/database/optional-tables.ts';
 import {
   CREATE_UNDONE_ERASURES,
   UNDONE_ERASURES,
   ERASURE,
 } from '../../accounts/identity/erasure/undone-erasures.ts';
-import { readAnyRow } from '../inventory/store-contents.ts';
 import { SCHEMAS } from '../inventory/tables.ts';
 import type { StartStage } from './contract.ts';
 

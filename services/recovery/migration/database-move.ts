@@ -2,7 +2,7 @@
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readDatabaseOwner, writeDatabaseOwner, type Owner } from '../inventory/ownership.ts';
-import { inspectDatabase, readAnyRow } from '../inventory/store-contents.ts';
+import { inspectDatabase } from '../inventory/store-contents.ts';
 import { copyTables, countRows, verifyTables } from './copy-tables.ts';
 import { Secret } from '../../../platform/system/secret.ts';
 import {
@@ -15,6 +15,7 @@ import {
   withEmbeddedDatabase,
 } from '../ownership/database-guard.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
+import { readAnyRow } from '../../../platform/database/optional-tables.ts';
 import { describeStore, otherKeyError } from '../ownership/wrong-store.ts';
 import { Handover, isCommitted } from './handover.ts';
 import { withConfiguredDatabase, withStoppedNode, type StoppedNode } from './stopped-node.ts';

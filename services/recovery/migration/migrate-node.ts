@@ -2,11 +2,10 @@
 import { rmSync } from 'node:fs';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Database } from '../../../platform/database/database.ts';
-import { readAnyRow } from '../inventory/store-contents.ts';
 import { updateDatabaseOwner } from '../inventory/ownership.ts';
 import { EXTERNAL_STORES } from '../inventory/files.ts';
 import type { StartStage } from './contract.ts';
-import { copyFiles, restartUploads, surveyFiles, type FileTotals } from './copy-files.ts';
+import { copyFiles, surveyFiles, type FileTotals } from './copy-files.ts';
 import { copyTables, countRows, verifyTables } from './copy-tables.ts';
 import {
   getNonDefaultSettings,
@@ -16,6 +15,8 @@ import {
 } from '../../../platform/config/config.ts';
 import { getFileLocation } from '../../../platform/config/media-settings.ts';
 import { getSettingsPath, prepareSettingsUpdate } from '../../../platform/config/settings-file.ts';
+import { restartUploads } from '../../media/restart-uploads.ts';
+import { hasUnfinishedJob } from '../../import-export/jobs/job-table.ts';
 import { recordUsedStores } from '../ownership/used-stores.ts';
 import { withDatabaseMove, type DatabaseMove } from './database-move.ts';
 import { planFileMove, type FileMove } from './file-move.ts';
@@ -148,8 +149,7 @@ function assertNoneMissing(
 }
 
 async function describeWaitingImport(database: Database, movesFiles: boolean): Promise<string[]> {
-  const job = await readAnyRow(database, 'import_jobs');
-  if (job === undefined || ['done', 'failed', 'canceled'].includes(String(job['state']))) return [];
+  if (!(await hasUnfinishedJob(database))) return [];
   return [
     movesFiles
       ? 'An import is waiting, and its uploaded export does not move with the files. Finish the import before you migrate, or cancel it afterwards and upload the export again.'

@@ -5,7 +5,7 @@ import { Database } from '../../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { readDatabaseOwner, type Owner } from '../inventory/ownership.ts';
-import { haveSameOrigin, inspectDatabase } from '../inventory/store-contents.ts';
+import { inspectDatabase } from '../inventory/store-contents.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 import { EmbeddedPostgres } from '../../../platform/postgres/embedded-postgres.ts';
 import { wasEmbeddedUsed } from '../inventory/used-parts.ts';
@@ -18,6 +18,7 @@ import {
   wrongStoreError,
 } from '../ownership/wrong-store.ts';
 import { hasCachedKeys } from '../../accounts/access/key-cache.ts';
+import { haveSameOrigin } from '../../accounts/identity/database-origin.ts';
 
 interface DatabaseCheckOptions {
   readonly config: Config;

@@ -6,7 +6,9 @@ import { USAGE_JOB } from '../contract.ts';
 
 export const USAGE = {
   schema: undefined,
-  tables: { usage_samples: durable('keepNewest', 'administration', 'noUserIds') },
+  tables: {
+    usage_samples: { ...durable('keepNewest', 'administration', 'noUserIds'), isUncounted: true },
+  },
   jobs: [USAGE_JOB],
   // The last sample is saved during shutdown, which an unreachable database must not delay for long.
   pool: { poolMax: 1, connectDeadlineMs: 2000 },

@@ -148,3 +148,8 @@ export function encodeDigest(held: Uint8Array, epoch: number, isMerged = false):
 function readDigestEpoch(digest: Uint8Array): number {
   return digest.length > HASH_BYTES ? readU53(toDataView(digest), HASH_BYTES) : 0;
 }
+
+/** Returns a statement that clears the hash in each shard's digest, so that the server sends the holds again. */
+export function buildResendHolds(condition: string): string {
+  return `update hold_shards set digest = overlay(digest placing decode(repeat('00', 32), 'hex') from 1) where ${condition}`;
+}

@@ -2,11 +2,14 @@
 import { durable } from '../../../../platform/service/tables.ts';
 
 export const ERASURE_TABLES = {
-  erasures: durable(
-    async () => (await import('./restore.ts')).ERASURES_RULE,
-    'administration',
-    'retained',
-  ),
+  erasures: {
+    ...durable(
+      async () => (await import('./restore.ts')).ERASURES_RULE,
+      'administration',
+      'retained',
+    ),
+    activityColumns: ['asked_at'],
+  },
   holds: durable(
     async () => (await import('./restore.ts')).HOLDS_RULE,
     'administration',
@@ -14,5 +17,5 @@ export const ERASURE_TABLES = {
   ),
   // Without these rows, a shard would never learn that its last hold was released. After a restore, each row names an
   // earlier epoch, so the server sends the holds to its shard again.
-  hold_shards: durable('keepNewest', 'administration', 'noUserIds'),
+  hold_shards: { ...durable('keepNewest', 'administration', 'noUserIds'), isUncounted: true },
 };

@@ -10,10 +10,11 @@ import {
   replaceTables,
 } from '../../../accounts/identity/users/accounts-dump.ts';
 import {
-  listRecordedFiles,
   type RecordedFile,
+  listRecordedFiles,
   toRecordedFiles,
-} from '../../inventory/recorded-files.ts';
+  FILE_TABLE,
+} from '../../../media/recorded-files.ts';
 import { DURABLE_TABLES } from '../../inventory/tables.ts';
 import type { BackupNode } from '../backup-node.ts';
 import type { BackupStore } from '../store/backup-store.ts';
@@ -48,7 +49,7 @@ export function storeAccountsAndFiles(options: StoreFilesOptions): Promise<Store
     let isMedia = false;
     const users = await dumpAccounts(database, DURABLE_TABLES, async (line) => {
       await lines.add(line);
-      if (!line.startsWith('R ')) isMedia = line === 'T media';
+      if (!line.startsWith('R ')) isMedia = line === `T ${FILE_TABLE}`;
       else if (isMedia && !omitsFiles)
         for (const file of toRecordedFiles(JSON.parse(line.slice(2)) as Row))
           await recorded.add(file);

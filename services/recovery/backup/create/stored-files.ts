@@ -3,10 +3,8 @@
  * media directory, as one entry for each part.
  */
 import { toParleyError } from '../../../../core/errors.ts';
-import type { Database, Statement } from '../../../../platform/database/database.ts';
+import type { Database } from '../../../../platform/database/database.ts';
 import { toUuid } from '../../../../platform/database/rows.ts';
-import { type RecordedFile, toRecordedFiles } from '../../inventory/recorded-files.ts';
-import { isAcceptedAsLost } from '../../inventory/store-contents.ts';
 import { encodePart, getEncodedSize } from '../../../media/adapters/part-file.ts';
 import {
   countParts,
@@ -14,6 +12,8 @@ import {
   getPartSize,
   PART_BYTES as UPLOAD_PART_BYTES,
 } from '../../../media/ports.ts';
+import { type RecordedFile, findRecordedFiles } from '../../../media/recorded-files.ts';
+import { isAcceptedAsLost } from '../../../media/lost-files.ts';
 import type { BackupNode, OpenedFiles } from '../backup-node.ts';
 import type { BackupStore } from '../store/backup-store.ts';
 import { type BackupFile, PART_BYTES } from '../contract.ts';
@@ -42,11 +42,6 @@ export interface StoredFiles {
 const FILES_AT_ONCE = 8;
 /** After this many consecutive timeouts or connection errors, the backup continues without the file store. */
 const OUTAGES_MAX = 3;
-const FIND_MEDIA: Statement = {
-  name: 'backup_find_media',
-  text: 'select * from media where media_id = $1',
-  isRead: true,
-};
 
 /** A file that cannot be read is counted and skipped. */
 export async function storeFiles(
@@ -131,8 +126,8 @@ async function isStillRecorded(
   database: Database,
   { mediaId, file }: RecordedFile,
 ): Promise<boolean> {
-  const rows = await database.query(FIND_MEDIA, [toUuid('med', mediaId)]);
-  if (!rows.flatMap(toRecordedFiles).some((one) => one.file.key === file.key)) return false;
+  const recorded = await findRecordedFiles(database, toUuid('med', mediaId));
+  if (!recorded.some((one) => one.file.key === file.key)) return false;
   return !(await isAcceptedAsLost(database, mediaId));
 }
 

@@ -4,6 +4,7 @@ import { EMPTY } from '../../../../core/bytes.ts';
 import type { SegmentTable } from '../../../../storage-engine/contract.ts';
 import type { Database } from '../../../../platform/database/database.ts';
 import { NO_TIMEOUT, runTransaction } from '../../../../platform/database/migrate.ts';
+import { readAnyRow } from '../../../../platform/database/optional-tables.ts';
 import {
   dumpAccounts,
   loadRows,
@@ -11,7 +12,6 @@ import {
   replaceTables,
 } from '../../../accounts/identity/users/accounts-dump.ts';
 import { readDatabaseOwner, writeDatabaseOwner } from '../../inventory/ownership.ts';
-import { readAnyRow } from '../../inventory/store-contents.ts';
 import { DURABLE_TABLES } from '../../inventory/tables.ts';
 import type { FileStore } from '../../../media/ports.ts';
 import {

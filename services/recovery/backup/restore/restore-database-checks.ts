@@ -2,9 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toErrorMessage, wrapError } from '../../../../core/errors.ts';
 import type { Database, Row } from '../../../../platform/database/database.ts';
-import { readText } from '../../../../platform/database/rows.ts';
-import { inTransaction, NO_TIMEOUT } from '../../../../platform/database/migrate.ts';
+import { selectIfExists } from '../../../../platform/database/optional-tables.ts';
+import { WORKER_LEASES } from '../../../../platform/journal/shared-positions.ts';
 import { hasAccounts } from '../../../accounts/identity/users/accounts-dump.ts';
+import { AuditComparison } from '../../../accounts/audit/restore.ts';
+import { OriginComparison } from '../../../accounts/identity/database-origin.ts';
+import { TABLES } from '../../../service-list.ts';
 import { readDatabaseOwner, readFileStoreOwner } from '../../inventory/ownership.ts';
 import { countMissing, sumCounters, toCounters } from '../../inventory/write-counters.ts';
 import type { BackupNode } from '../backup-node.ts';
@@ -13,19 +16,16 @@ import type { Backup } from '../contract.ts';
 import { readAccounts, withDatabase } from '../create/stored-accounts.ts';
 
 const POLL_MS = 250;
-/** Each is a table, and the time until which a server counts as running. */
-const LEASES = ['parley_consumers.workers', 'max(seen_until)'] as const;
+/** A table, and the time until which a server counts as running. */
 const QUERIES = [
   'pg_stat_activity',
   `max(query_start) filter (where datname = current_database() and application_name = 'parley') + interval '4 s'`,
 ] as const;
-/** The latest value in these columns dates a copy of the database, if its write counters do not. */
-const ACTIVITY: Readonly<Record<string, readonly string[]>> = {
-  audit_log: ['acted_at'],
-  erasures: ['asked_at'],
-  sessions: ['last_seen_at', 'revoked_at'],
-  users: ['updated_at'],
-};
+const ACTIVITY = new Map(
+  [...TABLES].flatMap(([table, { activityColumns }]) =>
+    activityColumns ? [[table, activityColumns]] : [],
+  ),
+);
 
 /** Rejects if the file store or the external database belongs to another installation, or if a server is using the database. */
 export async function checkRestoreTargets({
@@ -46,7 +46,7 @@ export async function checkRestoreTargets({
   await withDatabase(node, async (database) => {
     await assertTemporaryTables(database);
     await assertOwnDatabase(database, clusterId);
-    await assertUnused(database, LEASES);
+    await assertUnused(database, WORKER_LEASES);
   });
 }
 
@@ -73,26 +73,29 @@ export async function classifyDatabase(
   backup: Backup,
 ): Promise<'empty' | 'outdated' | 'current'> {
   if (!(await hasAccounts(database))) return 'empty';
-  const keys = await select(database, 'identity_keys', 'public_key');
-  let [isOwn, backupMs, databaseMs] = [false, 0, 0];
+  const origin = await OriginComparison.open(database);
+  let [backupMs, databaseMs] = [0, 0];
   const audit = await AuditComparison.open(database);
   const kept: CountedRows = { write_counters: [], losses: [] };
   for await (const { table, rows } of readAccounts(backups, backup)) {
-    if (table !== 'identity_keys' && !(table in ACTIVITY) && !(table in kept)) continue;
+    if (![origin.table, audit.table, ...ACTIVITY.keys(), ...Object.keys(kept)].includes(table))
+      continue;
     for (const row of rows.map(
       (text) => JSON.parse(text) as Readonly<Record<string, string | null>>,
     )) {
       if (table === 'write_counters' || table === 'losses') kept[table].push(row);
-      if (table === 'audit_log') audit.add(row['entry_id'] ?? '');
-      isOwn ||=
-        Boolean(row['public_key']) && keys.some((key) => key['public_key'] === row['public_key']);
-      for (const column of ACTIVITY[table] ?? [])
+      for (const comparison of [origin, audit]) if (table === comparison.table) comparison.add(row);
+      for (const column of ACTIVITY.get(table) ?? [])
         backupMs = Math.max(backupMs, Date.parse(row[column] ?? '') || 0);
     }
   }
-  if (!isOwn) throw foreignError('database', 'PARLEY_POSTGRES_URL');
-  for (const [table, columns] of Object.entries(ACTIVITY)) {
-    const [row] = await select(database, table, `max(greatest(${columns.join()})) as latest`);
+  if (!origin.isSame) throw foreignError('database', 'PARLEY_POSTGRES_URL');
+  for (const [table, columns] of ACTIVITY) {
+    const [row] = await selectIfExists(
+      database,
+      table,
+      `max(greatest(${columns.join()})) as latest`,
+    );
     databaseMs = Math.max(databaseMs, Number(row?.['latest'] ?? 0));
   }
   if ((await readDatabaseOwner(database))?.state === 'incomplete') return 'outdated';
@@ -115,10 +118,10 @@ async function compareCounters(
   backup: CountedRows,
 ): Promise<'older' | 'newer' | undefined> {
   const known = toCounters(backup.write_counters);
-  const found = toCounters(await select(database, 'write_counters', 'node, counter'));
+  const found = toCounters(await selectIfExists(database, 'write_counters', 'node, counter'));
   const total = sumCounters(known);
   // A node that notices a rollback raises the counters again.
-  const wasRolledBack = (await select(database, 'losses', 'loss_id, kept_writes')).some(
+  const wasRolledBack = (await selectIfExists(database, 'losses', 'loss_id, kept_writes')).some(
     (loss) =>
       Number(loss['kept_writes'] ?? Infinity) < total &&
       !backup.losses.some((one) => one['loss_id'] === loss['loss_id']),
@@ -127,58 +130,13 @@ async function compareCounters(
   return total > 0 && sumCounters(found) > total ? 'newer' : undefined;
 }
 
-/** Checks whether each audit log has the other's last entry. Entry IDs increase, and only the oldest entries expire. */
-class AuditComparison {
-  readonly #database: Database;
-  readonly #lastInDatabase: string;
-  #lastInBackup = '';
-  /** The backup's last entry up to `#lastInDatabase`. */
-  #nearest = '';
-
-  private constructor(database: Database, lastInDatabase: string) {
-    this.#database = database;
-    this.#lastInDatabase = lastInDatabase;
-  }
-
-  static async open(database: Database): Promise<AuditComparison> {
-    return new AuditComparison(database, await findAuditEntry(database, 'f'.repeat(32)));
-  }
-
-  /** Adds an entry of the backup. */
-  add(id: string): void {
-    if (id > this.#lastInBackup) this.#lastInBackup = id;
-    if (id > this.#nearest && id <= this.#lastInDatabase) this.#nearest = id;
-  }
-
-  get isMissingFromBackup(): boolean {
-    return !['', this.#lastInDatabase].includes(this.#nearest);
-  }
-
-  async isMissingFromDatabase(): Promise<boolean> {
-    const last = this.#lastInBackup;
-    return last !== '' && !['', last].includes(await findAuditEntry(this.#database, last));
-  }
-}
-
-/** Returns the highest entry ID up to `id`, or '' if there is none. */
-function findAuditEntry(database: Database, id: string): Promise<string> {
-  return database.session(async (session) => {
-    if ((await session.run("select where to_regclass('audit_log') is null")).length > 0) return '';
-    const [row] = await session.run(
-      'select entry_id from audit_log where entry_id <= $1 order by entry_id desc limit 1',
-      [id],
-    );
-    return row === undefined ? '' : readText(row, 'entry_id');
-  });
-}
-
 /** Waits until the time passes, and rejects if it advances. Open connections prove nothing, because they can outlive a machine. */
 async function assertUnused(
   database: Database,
   [table, until]: readonly [string, string],
 ): Promise<void> {
   for (let first: number | undefined; ; await sleep(POLL_MS)) {
-    const [row] = await select(database, table, `${until} as until, now()`);
+    const [row] = await selectIfExists(database, table, `${until} as until, now()`);
     const untilMs = Number(row?.['until'] ?? 0);
     if (untilMs <= Number(row?.['now'] ?? 0)) return;
     first ??= untilMs;
@@ -188,15 +146,6 @@ async function assertUnused(
         'a running server is using the database at PARLEY_POSTGRES_URL: stop every node before you restore. To practice a restore, use an empty database and file store, and unset PARLEY_BACKUP_TO',
       );
   }
-}
-
-/** Returns no rows if the table does not exist. */
-function select(database: Database, table: string, columns: string): Promise<readonly Row[]> {
-  return database.session(async (session) => {
-    const found = await session.run('select where to_regclass($1) is not null', [table]);
-    if (found.length === 0) return [];
-    return inTransaction(session, () => session.run(`select ${columns} from ${table}`), NO_TIMEOUT);
-  });
 }
 
 /** A server runs without this privilege, so nothing reveals its absence before a restore. */

@@ -24,6 +24,10 @@ import {
   replaceTables,
 } from '../../../accounts/identity/users/accounts-dump.ts';
 import { openRestoredCipher } from '../../../accounts/identity/users/restore.ts';
+import {
+  hasRestoredSessions,
+  countSignedInAccounts,
+} from '../../../accounts/identity/sessions/restore.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../../inventory/ownership.ts';
 import { DURABLE_TABLES, resetRebuiltTables } from '../../inventory/tables.ts';
 import type { BackupNode } from '../backup-node.ts';
@@ -41,7 +45,6 @@ import {
   readNotices,
   type RestoreReport,
 } from './restore-report.ts';
-import { hasRestoredSessions, reportSessions } from './restore-sessions.ts';
 import { chooseAccountSources } from './restore-sources.ts';
 import { createDurableTables, readAccounts, withDatabase } from '../create/stored-accounts.ts';
 
@@ -141,7 +144,8 @@ async function restoreFromIntact(
       await session.run('set local jit = off');
       if (state !== 'current')
         await replaceTables(session, DURABLE_TABLES, readAccounts(backups, newest));
-      const isFromBackup = state !== 'current' || (await hasRestoredSessions(session, newest));
+      const isFromBackup =
+        state !== 'current' || (await hasRestoredSessions(session, newest.endTimeMs));
       const isNewer = own.length > 0 && (state === 'current' || newest !== plan.base);
       await mergeTables(session, options, { rules, laterRows, isNewer });
       for (const { fitPositions } of rules.values()) await fitPositions?.(session, begun);
@@ -159,7 +163,12 @@ async function restoreFromIntact(
       return {
         hadAccounts: state !== 'empty',
         ...written,
-        sessions: await reportSessions(session, { backup: newest, isFromBackup, keepSessions }),
+        sessions: {
+          source: isFromBackup ? 'backup' : 'database',
+          backupTimeMs: newest.timeMs,
+          areKept: keepSessions,
+          ...(await countSignedInAccounts(session, newest.timeMs)),
+        },
         notices: await readNotices(session),
       };
     };

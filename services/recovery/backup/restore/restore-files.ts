@@ -2,13 +2,12 @@
 import { ParleyError, toErrorMessage, wrapError } from '../../../../core/errors.ts';
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import { toUuid } from '../../../../platform/database/rows.ts';
-import { buildNotice } from '../../../../platform/database/restore-notices.ts';
-import { listRecordedFiles, type RecordedFile } from '../../inventory/recorded-files.ts';
 import { decodePart } from '../../../media/adapters/part-file.ts';
 import { toStorageKey } from '../../../media/file-names.ts';
 import { decodeFileName } from '../../../media/name-encryption.ts';
 import { writeWholeFile } from '../../../media/write-file.ts';
+import { type RecordedFile, listRecordedFiles } from '../../../media/recorded-files.ts';
+import { processAgain, recordMissingFile } from '../../../media/restore.ts';
 import type { OpenedFiles } from '../backup-node.ts';
 import { type BackupStore, ignoreDamage } from '../store/backup-store.ts';
 import type { Backup, BackupFile } from '../contract.ts';
@@ -51,39 +50,20 @@ export async function restoreFiles(
     if (outcome === 'written') written++;
     if (outcome === 'written' || outcome === 'present' || mediaId === lastLost) continue;
     lastLost = mediaId;
-    const id = toUuid('med', mediaId);
     // The original is listed first. If only a rendition is missing, the server creates it again.
-    if (file.key !== toStorageKey(mediaId) && (await session.run(PROCESS_AGAIN, [id])).length > 0)
-      continue;
+    if (file.key !== toStorageKey(mediaId) && (await processAgain(session, mediaId))) continue;
     // A file in the restored backup counts as lost even if a wrong clock dated it later.
     const isListed = indexes[0] && (await findStoredFile(indexes[0], file));
     const end = isListed ? 'infinity' : new Date(options.endMs);
-    await session.run(REPORT_LOST, [id, end]);
-    await session.run(DISCARD, [id, outcome === 'deleted' ? new Date(0) : end]);
-    const [kept] = await session.run(FIND_UNACCEPTED, [id]);
+    const kept = await recordMissingFile(session, mediaId, {
+      end,
+      isDeleted: outcome === 'deleted',
+    });
     if (kept !== undefined && lostFileNames.length < IDS_MAX)
       lostFileNames.push({ mediaId, name: decodeFileName(options.cipher, kept) });
   }
   return { restoredFiles: written, lostFileNames };
 }
-
-const PROCESS_AGAIN = `update media set state = 'processing', renditions = '[]', worked_at = null, claimed_at = null
-  where media_id = $1 and state in ('ready', 'processing') returning 1`;
-const FIND_UNACCEPTED = `select media_id, name, encrypted_name from media
-  where media_id = $1 and not exists (select from lost_files where media_id = $1)`;
-const REPORT_LOST = buildNotice(
-  'lostFiles',
-  'med',
-  'select media_id from media where media_id = $1 and created_at <= $2',
-);
-/**
- * An older file keeps its row, because the operator may still recover the contents, for example from a bucket's versions.
- * So does a file whose loss was accepted, although backups list it as deleted.
- */
-const DISCARD = `with gone as (delete from media where media_id = $1 and created_at > $2
-    and not exists (select from lost_files where media_id = $1) returning uploader_id)
-  update users set picture_media_id = null, version = version + 1, updated_at = now()
-  where user_id in (table gone) and picture_media_id = $1`;
 
 async function restoreFile(
   options: RestoreFilesOptions,

@@ -3,6 +3,7 @@ import type { IdPrefix } from '../../../../core/ids.ts';
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
 import { readId, readNumber, readText } from '../../../../platform/database/rows.ts';
 import type { NoticeKind } from '../../../../platform/database/restore-notices.ts';
+import type { SignedInAccounts } from '../../../accounts/identity/sessions/restore.ts';
 import type { BackupStore } from '../store/backup-store.ts';
 
 interface Notice {
@@ -11,23 +12,13 @@ interface Notice {
   readonly ids: readonly string[];
 }
 
-interface AccountCounts {
-  /** The accounts that have a restored session which was neither revoked nor expired at the time of the backup. */
-  readonly signedIn: number;
-  /** The signed-in accounts whose latest refresh was less than a day before the backup, or later. */
-  readonly active: number;
-}
-
-export interface SessionReport {
+export interface SessionReport extends SignedInAccounts {
   /** Sessions from a backup lack the later sign-ins, refreshes and revocations. */
   readonly source: 'backup' | 'database';
   /** The time of the newest backup that supplied accounts. */
   readonly backupTimeMs: number;
   /** True if a device stays signed in although the restored session lacks its refreshes. */
   readonly areKept: boolean;
-  readonly users: AccountCounts;
-  readonly guests: AccountCounts;
-  readonly applicationUsers: AccountCounts;
 }
 
 export interface RestoreReport {

@@ -1,9 +1,10 @@
 /** Lists the objects that the file store must contain according to the database. */
-import type { Database, Row, Statement } from '../../../platform/database/database.ts';
-import { readId, readNumber, readText, toUuid } from '../../../platform/database/rows.ts';
-import { toFileRef, toRenditionRef } from '../../media/file-names.ts';
-import type { StoredRendition } from '../../media/media-tables.ts';
-import type { FileRef } from '../../media/ports.ts';
+import type { Database, Row, Statement } from '../../platform/database/database.ts';
+import { readId, readNumber, readText, toUuid } from '../../platform/database/rows.ts';
+import { readAnyRow } from '../../platform/database/optional-tables.ts';
+import { toFileRef, toRenditionRef } from './file-names.ts';
+import type { StoredRendition } from './media-tables.ts';
+import type { FileRef } from './ports.ts';
 
 export interface RecordedFile {
   readonly mediaId: string;
@@ -16,7 +17,22 @@ interface ListOptions {
   readonly newestFirst?: boolean;
 }
 
+/** A dump's rows of this table can be passed to `toRecordedFiles`. */
+export const FILE_TABLE = 'media';
+
 const PAGE_ROWS = 500;
+const COLUMNS = 'media_id, size_bytes, renditions, state, held, sha256';
+const FIND: Statement = {
+  name: 'recorded_files_find',
+  text: 'select * from media where media_id = $1',
+  isRead: true,
+};
+const LIST_REQUIRED: Statement = {
+  name: 'recorded_files_required',
+  text: `select ${COLUMNS} from media m
+    where media_id = any($1) and not exists (select from lost_files l where l.media_id = m.media_id)`,
+  isRead: true,
+};
 
 /**
  * Yields originals and renditions in the order of their media IDs, including deleted files under a legal hold. On a
@@ -29,7 +45,7 @@ export async function* listRecordedFiles(
   const [comparison, order] = newestFirst ? ['<', 'desc'] : ['>', 'asc'];
   const page: Statement = {
     name: `recorded_files_${order}`,
-    text: `select media_id, size_bytes, renditions, state, held, sha256 from media
+    text: `select ${COLUMNS} from media
       where media_id ${comparison} $1 order by media_id ${order} limit ${PAGE_ROWS}`,
     isRead: true,
   };
@@ -42,6 +58,28 @@ export async function* listRecordedFiles(
     }
     if (rows.length < PAGE_ROWS) return;
   }
+}
+
+/** Returns the objects that one upload requires. */
+export async function findRecordedFiles(
+  database: Pick<Database, 'query'>,
+  uuid: string,
+): Promise<readonly RecordedFile[]> {
+  return (await database.query(FIND, [uuid])).flatMap(toRecordedFiles);
+}
+
+/** Omits the originals that were deleted, or whose loss was accepted. */
+export async function listRequiredOriginals(
+  database: Pick<Database, 'query'>,
+  originals: readonly FileRef[],
+): Promise<readonly FileRef[]> {
+  const rows = await database.query(LIST_REQUIRED, [originals.map(({ key }) => key)]);
+  return rows.flatMap((row) => toRecordedFiles(row)[0]?.file ?? []);
+}
+
+/** Returns false if the database records no files, or predates the columns that `listRecordedFiles` reads. */
+export async function recordsFiles(database: Database): Promise<boolean> {
+  return (await readAnyRow(database, 'media'))?.['held'] !== undefined;
 }
 
 /** Returns the objects that a row of `media` requires. The row may also come from a dump. */
