@@ -124,9 +124,6 @@ const SHARED_TABLES = splitWords({
 /** Migrations and conversions work on the tables of their own time. */
 const MAY_NAME_ANY_TABLE = ['platform/database/migrations', 'services/upgrades'];
 
-/** Temporary: SQL in these folders has not moved to its owners yet. Remove a folder to see what remains in it. */
-const NOT_MOVED_YET = ['admin/health'];
-
 const PURE =
   /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;
 const TYPES_FOR_PURE = /^(proto\/|api\/codecs\/server-headers\.ts$)/;
@@ -406,13 +403,11 @@ describe('architecture', () => {
     });
 
     it('lets SQL name only the tables of its own feature and the shared tables', () => {
-      const offending = server
-        .filter(({ path }) => !isInside(path, ...NOT_MOVED_YET))
-        .flatMap((source) =>
-          findViolations(source).map(
-            (table) => `${source.path} names ${table}, which belongs to ${owners.get(table)}`,
-          ),
-        );
+      const offending = server.flatMap((source) =>
+        findViolations(source).map(
+          (table) => `${source.path} names ${table}, which belongs to ${owners.get(table)}`,
+        ),
+      );
       assert.deepEqual(offending, []);
     });
 

@@ -12,7 +12,7 @@ import { openFileStore } from '../../services/recovery/ownership/open-file-store
 import {
   type RecordedFile,
   listRecordedFiles,
-  toRecordedFiles,
+  findRecordedFiles,
 } from '../../services/media/recorded-files.ts';
 import { omitAcceptedFiles } from '../../services/media/lost-files.ts';
 import { MISSING_FILES_ADVICE, type ProbeResult } from './contract.ts';
@@ -100,15 +100,11 @@ export class FileProbe {
     return listIds(absent);
   }
 
-  async #lookUp(mediaIds: readonly string[]): Promise<readonly RecordedFile[]> {
-    const text = `select media_id, size_bytes, renditions, state, held, sha256 from media
-      where media_id = any(string_to_array($1, ',')::uuid[]) order by media_id`;
-    const ids = mediaIds.map((id) => toUuid('med', id)).join();
-    const rows = await this.#getData().database.query(
-      { name: 'health_files', text, isRead: true },
-      [ids],
+  #lookUp(mediaIds: readonly string[]): Promise<readonly RecordedFile[]> {
+    return findRecordedFiles(
+      this.#getData().database,
+      mediaIds.map((id) => toUuid('med', id)),
     );
-    return rows.flatMap((row) => toRecordedFiles(row));
   }
 }
 

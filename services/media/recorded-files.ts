@@ -24,7 +24,7 @@ const PAGE_ROWS = 500;
 const COLUMNS = 'media_id, size_bytes, renditions, state, held, sha256';
 const FIND: Statement = {
   name: 'recorded_files_find',
-  text: 'select * from media where media_id = $1',
+  text: 'select * from media where media_id = any($1) order by media_id',
   isRead: true,
 };
 const LIST_REQUIRED: Statement = {
@@ -60,12 +60,12 @@ export async function* listRecordedFiles(
   }
 }
 
-/** Returns the objects that one upload requires. */
+/** Returns the objects that these uploads require. */
 export async function findRecordedFiles(
   database: Pick<Database, 'query'>,
-  uuid: string,
+  uuids: readonly string[],
 ): Promise<readonly RecordedFile[]> {
-  return (await database.query(FIND, [uuid])).flatMap(toRecordedFiles);
+  return (await database.query(FIND, [uuids])).flatMap(toRecordedFiles);
 }
 
 /** Omits the originals that were deleted, or whose loss was accepted. */

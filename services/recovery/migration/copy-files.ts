@@ -139,7 +139,7 @@ async function removeDeletedCopies(
   for await (const key of (await open(journalPath)).readLines()) {
     const uuid = JOURNAL_KEY.exec(key)?.[1];
     if (uuid === undefined) continue;
-    const recorded = await findRecordedFiles(database, uuid);
+    const recorded = await findRecordedFiles(database, [uuid]);
     if (!recorded.some(({ file }) => file.key === key))
       await to.remove({ key, uploadId: '', sizeBytes: 0 });
   }

@@ -126,7 +126,7 @@ async function isStillRecorded(
   database: Database,
   { mediaId, file }: RecordedFile,
 ): Promise<boolean> {
-  const recorded = await findRecordedFiles(database, toUuid('med', mediaId));
+  const recorded = await findRecordedFiles(database, [toUuid('med', mediaId)]);
   if (!recorded.some((one) => one.file.key === file.key)) return false;
   return !(await isAcceptedAsLost(database, mediaId));
 }
