@@ -7,7 +7,7 @@ import type { MetricSample } from '../core/monitoring/observe.ts';
 import type { SlowOperation } from '../core/monitoring/slow-log.ts';
 import type { ProviderFailure } from '../services/accounts/identity/sign-in/sso/provider.ts';
 import type { Config } from '../platform/config/config-table.ts';
-import { decodeTextFile } from '../core/decode-text.ts';
+import { decodeKeyFile } from '../core/decode-text.ts';
 
 /** The values of `Trouble.reason`. */
 export type ProblemReason = 'log-engine' | 'database' | 'search-engine' | 'search-index';
@@ -207,7 +207,7 @@ export async function findCertificateProblems(
 async function checkCertificate(file: string, nowMs: number): Promise<Problem | undefined> {
   const advice = 'replace the certificate and key files in place; both are reloaded within seconds';
   try {
-    const endMs = new X509Certificate(decodeTextFile(await readFile(file))).validToDate.getTime();
+    const endMs = new X509Certificate(decodeKeyFile(await readFile(file))).validToDate.getTime();
     if (endMs - nowMs > CERTIFICATE_MS) return undefined;
     const day = new Date(endMs).toISOString().slice(0, 10);
     return {

@@ -29,7 +29,7 @@ import {
   printOutput,
   printTable,
 } from './output.ts';
-import { decodeTextFile } from '../core/decode-text.ts';
+import { decodeText, EncodingError } from '../core/decode-text.ts';
 
 interface UpdateOptions extends JsonOption {
   readonly settings?: string;
@@ -220,9 +220,11 @@ function deleteCommand(): Command {
 async function readSettings(path: string): Promise<Plain<UpdateApplicationRequest>> {
   const schema = UpdateApplicationRequestSchema;
   try {
-    const text = decodeTextFile(await (path === '-' ? buffer(process.stdin) : readFile(path)));
+    const bytes = await (path === '-' ? buffer(process.stdin) : readFile(path));
+    const text = decodeText(bytes, path === '-' ? 'standard input' : path);
     return getCodec(schema).decode(toBinary(schema, fromJsonString(schema, text)));
   } catch (cause) {
+    if (cause instanceof EncodingError) throw cause;
     const text = cause instanceof Error ? cause.message : String(cause);
     const problem = text.includes('"application" is unknown')
       ? 'the output of "app show" has them under "application"'

@@ -28,7 +28,7 @@ import {
 import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import { formatCapacity, formatCosts, formatPlan, formatTrial } from './capacity-report.ts';
 import { printOutput, printMessage } from './output.ts';
-import { decodeTextFile } from '../core/decode-text.ts';
+import { decodeText, EncodingError } from '../core/decode-text.ts';
 
 interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSearch'> {
   readonly users?: number;
@@ -381,7 +381,7 @@ function isWritable(folder: string): boolean {
 
 function isCostsFile(file: string): boolean {
   try {
-    const text = decodeTextFile(readFileSync(file));
+    const text = decodeText(readFileSync(file), file);
     return text === '' || parseCosts(text, file) !== undefined;
   } catch {
     return false;
@@ -390,8 +390,9 @@ function isCostsFile(file: string): boolean {
 
 function readText(file: string): string {
   try {
-    return decodeTextFile(readFileSync(file));
+    return decodeText(readFileSync(file), file);
   } catch (cause) {
+    if (cause instanceof EncodingError) throw cause;
     const code = getErrorCode(cause) ?? String(cause);
     throw new ParleyError('BAD_FIELD', `cannot read ${file} (${code})`, {}, { cause });
   }

@@ -10,7 +10,8 @@ export async function readPassword(
   prompt: (text: string) => void,
 ): Promise<string> {
   if (input.isTTY !== true) {
-    for await (const { text } of readLines(Readable.from(input))) if (text) return text;
+    for await (const { text } of readLines(Readable.from(input), 'standard input'))
+      if (text) return text;
     throw missingPasswordError();
   }
   // In terminal mode, readline turns off echo and writes the typed text to `output` instead.

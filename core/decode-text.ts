@@ -1,26 +1,41 @@
-/** Decodes a text file as editors and shells save it: in UTF-8, UTF-16 or Windows-1252, with or without a byte order mark. */
-import { decodeUtf8OrWindows1252 } from './lenient-utf8.ts';
+/** Decodes the files that operators provide. */
+import { ParleyError } from './errors.ts';
+import { decodeStrictly, readByteOrderMark } from './portable/text/strict-decoder.ts';
 
-export function decodeText(bytes: Uint8Array): string {
-  const encoding = detectBomEncoding(bytes);
-  if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes);
-  return decodeUtf8OrWindows1252(bytes);
+export class EncodingError extends ParleyError {
+  /** `place` names the file, and the line if it is known. */
+  constructor(place: string) {
+    super(
+      'BAD_FIELD',
+      `${place} is not valid UTF-8: the text is in another encoding, or damaged. Save it as UTF-8, for example with an editor or iconv`,
+    );
+  }
 }
 
-/** Use this for every text file that an operator provides. It also converts all line endings to LF. */
-export function decodeTextFile(bytes: Uint8Array): string {
-  return decodeText(bytes).replace(/\r\n?/g, '\n');
+/** Throws an EncodingError that names the file and the line. The bytes start at `firstLine`. */
+export function decodeText(bytes: Uint8Array, name: string, firstLine = 1): string {
+  const text = decodeStrictly(bytes);
+  if (text !== undefined) return text;
+  const [valid = ''] = new TextDecoder(readByteOrderMark(bytes))
+    .decode(bytes)
+    .split(/[\0\ufffd]/, 1);
+  const line = firstLine + (valid.match(/\r\n?|\n/g)?.length ?? 0);
+  throw new EncodingError(`${name}, line ${line},`);
 }
 
-export function detectBomEncoding(
-  bytes: Uint8Array,
-): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
-  const [a, b, c] = bytes;
-  if (a === 0xff && b === 0xfe) return 'utf-16le';
-  if (a === 0xfe && b === 0xff) return 'utf-16be';
-  // If there is no byte order mark, detect UTF-16 from the first character. JSON starts with an ASCII character, so one
-  // of its two bytes is zero.
-  if (a !== undefined && b !== undefined && (a === 0) !== (b === 0))
-    return a === 0 ? 'utf-16be' : 'utf-16le';
-  return a === 0xef && b === 0xbb && c === 0xbf ? 'utf-8' : undefined;
+/**
+ * Decodes a key or a certificate, with LF line endings. These formats are ASCII and their parsers detect damage, so
+ * invalid bytes are dropped. A key must not stop opening because of a comment in another encoding.
+ */
+export function decodeKeyFile(bytes: Uint8Array): string {
+  return new TextDecoder(getKeyEncoding(bytes))
+    .decode(bytes)
+    .replace(/[\0\ufffd]/g, '')
+    .replace(/\r\n?/g, '\n');
+}
+
+/** Existing keys and secrets must keep their values, so these files can also be UTF-16 without a byte order mark. */
+export function getKeyEncoding(bytes: Uint8Array): string | undefined {
+  if (bytes.length < 2 || (bytes[0] === 0) === (bytes[1] === 0)) return readByteOrderMark(bytes);
+  return bytes[0] === 0 ? 'utf-16be' : 'utf-16le';
 }

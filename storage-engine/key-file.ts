@@ -17,7 +17,7 @@ import { getErrorCode, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import { createExclusive } from './exclusive-file.ts';
 import { storageError } from './storage-error.ts';
-import { decodeTextFile } from '../core/decode-text.ts';
+import { decodeKeyFile } from '../core/decode-text.ts';
 
 export const KEY_BYTES = 32;
 export const FINGERPRINT_BYTES = 8;
@@ -88,7 +88,7 @@ function checksum(text: string): string {
 
 function readText(file: string): string | undefined {
   try {
-    return decodeTextFile(fs.readFileSync(file));
+    return decodeKeyFile(fs.readFileSync(file));
   } catch (thrown) {
     if (getErrorCode(thrown) === 'ENOENT') return undefined;
     throw unreadableError(file, thrown);

@@ -44,10 +44,8 @@ function buildLoader(): Plugin {
     name: 'parley:build-loader',
     async writeBundle({ dir = 'dist' }, bundle) {
       const chunks = Object.values(bundle).filter((file) => file.type === 'chunk');
-      // The encoding detector consists of compressed data, on which Brotli would spend seconds.
       for (const { fileName, code } of chunks)
-        if (!fileName.includes('jschardet'))
-          writeFileSync(join(dir, `${fileName}.br`), brotliCompressSync(code));
+        writeFileSync(join(dir, `${fileName}.br`), brotliCompressSync(code));
       const needed = new Set(chunks.filter(({ isEntry }) => isEntry));
       for (const { imports } of needed)
         for (const chunk of chunks) if (imports.includes(chunk.fileName)) needed.add(chunk);

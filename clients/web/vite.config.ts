@@ -239,7 +239,7 @@ function listFiles(): Plugin {
         const files = Object.keys(bundle).filter(
           (file) =>
             file.startsWith('assets/') &&
-            !/^assets\/(?:docs|highlight|jschardet)[-.]/.test(file) &&
+            !/^assets\/(?:docs|highlight)[-.]/.test(file) &&
             !OF_CONSOLE.test(file),
         );
         const marked = /["'`]__FILES__["'`]/;

@@ -17,7 +17,7 @@ import {
   type Authority,
 } from './node-certificates.ts';
 import { ANY_NODE, checkOwnCertificate } from './node-trust.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 /** Creates a CA and returns the path of its key. An existing CA is never overwritten, because nodes may already trust it. */
 export async function createAuthority(folder: string, clock: Clock): Promise<string> {
@@ -32,7 +32,7 @@ export async function createAuthority(folder: string, clock: Clock): Promise<str
 }
 
 export async function loadAuthority(folder: string): Promise<Authority> {
-  const read = (file: string): string => decodeTextFile(readFileSync(join(folder, file)));
+  const read = (file: string): string => decodeKeyFile(readFileSync(join(folder, file)));
   try {
     return await parseAuthority({ cert: read('ca.pem'), key: read('ca-key.pem') });
   } catch (cause) {
@@ -50,7 +50,7 @@ export async function writeNodeCertificate(
   const made = await issueCertificate(authority, clock, days);
   const caFile = join(folder, 'ca.pem');
   mkdirSync(folder, { recursive: true });
-  const known = existsSync(caFile) ? decodeTextFile(readFileSync(caFile)) : '';
+  const known = existsSync(caFile) ? decodeKeyFile(readFileSync(caFile)) : '';
   const isKnown =
     checkOwnCertificate({ ...made, ca: known }, ANY_NODE, clock.nowMs()) === undefined;
   if (!isKnown) writeFileAtomic(caFile, known + made.ca);

@@ -11,8 +11,8 @@ command -v envsubst >/dev/null || fail 'envsubst is missing. Run: apt-get instal
 command -v openssl >/dev/null || fail 'openssl is missing. Run: apt-get install openssl'
 templates=$(cd "$(dirname "$0")" && pwd)
 
-# Windows editors add carriage returns and a byte order mark.
-site=$(sed -e 's/\r$//' -e '1s/^\xef\xbb\xbf//' "$1")
+# Windows editors add carriage returns and a byte order mark. The values are ASCII, to which UTF-16 only adds zero bytes.
+site=$(LC_ALL=C sed -E -e 's/\x00|\r//g' -e '1s/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)//' "$1")
 set -a
 eval "$site"
 for name in DOMAIN PROXY_CERTIFICATE FILES_DIR CONFIG_DIR POSTGRES_HOME POSTGRES_BIN; do

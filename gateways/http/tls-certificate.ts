@@ -12,7 +12,7 @@ import {
   type Metered,
   type MetricSample,
 } from '../../core/monitoring/observe.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 export interface CertificateFiles {
   /** The common prefix of the settings that configure these files, such as PARLEY_TLS. */
@@ -177,7 +177,7 @@ function hasCertificate(pem: string): boolean {
 
 export function readPemFile(file: string, setting: string): string {
   try {
-    return decodeTextFile(readFileSync(file));
+    return decodeKeyFile(readFileSync(file));
   } catch (cause) {
     const code = getErrorCode(cause) ?? 'error';
     const problem =

@@ -71,6 +71,7 @@ A setting takes its value from the first of these sources that has it:
 5. The [preset](../operate/large-clusters.md#the-preset) that \`PARLEY_PRESET\` selects.
 
 The server reads the last four sources only at startup. If any setting is invalid, it reports all errors and does not start.
+Save settings files and secrets as UTF-8. A settings file can also be UTF-16 with a byte order mark.
 
 Write durations in milliseconds, and separate the items of a list with commas. Sizes can have a unit, as in \`2GiB\` or
 \`500MB\`, except in live settings, which take a number of bytes.

@@ -92,6 +92,7 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   const sources = { ...given, env: withSettingsFile(given, flags['dataDir']) };
   const values: Record<string, Value> = {};
   const origins: Record<string, ConfigOrigin> = {};
+  const garbledSecrets: string[] = [];
   for (const name of listConfigNames()) {
     const entry: ConfigEntry = CONFIG_TABLE[name];
     const flag = flags[name];
@@ -100,6 +101,8 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
         ? { source: toFlagName(name), text: flag }
         : readFromEnv(name, entry, sources, problems);
     origins[name] = getOrigin(named?.source, given.env);
+    if (named?.source === `${toEnvName(name)}_FILE` && /[\0\ufffd]/.test(named.text))
+      garbledSecrets.push(`${named.source} ${GARBLED_SECRET}`);
     values[name] =
       named === undefined
         ? parseValue(entry, formatPresetDefault(name, values['preset']), sources.workingDir)
@@ -116,6 +119,7 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   if (problems.length > 0)
     throw new ParleyError('BAD_FIELD', `invalid configuration:\n- ${problems.join('\n- ')}`);
   const warnings = [
+    ...garbledSecrets,
     ...findUnknownVariables(sources.env),
     ...findIgnoredVariables(sources.env, given.env),
   ];
@@ -194,6 +198,9 @@ function readFromEnv(
 
 const NOT_A_PATH =
   'must be a path such as /var/lib/parley/data, without "~", quotes or a URL scheme; if the name really starts with one, put ./ before it';
+/** This is only a warning, because an existing secret must keep its value. */
+const GARBLED_SECRET =
+  'names a file that is not valid UTF-8, so the secret differs from the content of the file. If the secret is text, save the file as UTF-8. If it is random bytes that are already in use, keep the file unchanged';
 const HELP_HINT = 'run "parley start --help" to list the flags';
 
 function describeUnknownFlag(word: string): string {

@@ -56,7 +56,7 @@ describe('settings next to the data directory', () => {
   it('are read in full from files saved by Windows editors, or startup fails', () => {
     const text = 'PARLEY_SIGNUP=closed\r\nPARLEY_REGION=zürich\r\n';
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-    const forms = [utf16, Buffer.from(utf16).swap16(), Buffer.from(text, 'utf16le')];
+    const forms = [utf16, Buffer.from(utf16).swap16()];
     for (const bytes of [Buffer.from(`\ufeff${text}`), ...forms]) {
       writeFileSync(getSettingsPath(dataDir), bytes);
       assert.deepEqual(
@@ -64,8 +64,14 @@ describe('settings next to the data directory', () => {
         { PARLEY_SIGNUP: 'closed', PARLEY_REGION: 'zürich' },
       );
     }
-    writeFileSync(getSettingsPath(dataDir), `${text}\0\0\0`);
-    assert.throws(() => loaded(), /save it as UTF-8/);
+    for (const [bytes, line] of [
+      [Buffer.from(text, 'utf16le'), 1],
+      [Buffer.from(text, 'latin1'), 2],
+      [`${text}\0\0\0`, 3],
+    ] as const) {
+      writeFileSync(getSettingsPath(dataDir), bytes);
+      assert.throws(() => loaded(), new RegExp(`line ${line}, .*encoding.*Save it as UTF-8`));
+    }
   });
 
   it('produce a warning for a Node variable, unless it is also set in the environment', () => {

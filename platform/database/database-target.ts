@@ -8,7 +8,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type pg from 'pg';
 import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { parseHostUrls } from '../../core/postgres-hosts.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 /** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
 export type DatabaseTarget =
@@ -113,7 +113,7 @@ function readTlsFiles(parameters: URLSearchParams, setting: string): ConnectionO
     // In libpq, `system` selects the system's trusted CAs, which is also the default without a file.
     if (path === '' || (name === 'sslrootcert' && path === 'system')) return undefined;
     try {
-      return decodeTextFile(readFileSync(path));
+      return decodeKeyFile(readFileSync(path));
     } catch (cause) {
       const code = getErrorCode(cause) ?? 'error';
       throw wrapError(

@@ -1,7 +1,7 @@
 /** Parses PARLEY_KAFKA_URL: `kafkas://user:password@host:9093,other:9093/prefix?sasl=plain&ca=/file`. */
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 export interface KafkaTarget {
   readonly brokers: readonly string[];
@@ -71,7 +71,7 @@ export function getSecurityOptions({ isTls, caFile, sasl }: KafkaTarget): {
   sasl?: NonNullable<KafkaTarget['sasl']>;
 } {
   return {
-    ...(isTls ? { tls: caFile === '' ? {} : { ca: decodeTextFile(readFileSync(caFile)) } } : {}),
+    ...(isTls ? { tls: caFile === '' ? {} : { ca: decodeKeyFile(readFileSync(caFile)) } } : {}),
     ...(sasl === undefined ? {} : { sasl }),
   };
 }

@@ -1,9 +1,7 @@
-/**
- * Decodes text files in the most common encodings, with any line endings. If there is a byte order mark, it selects
- * UTF-8 or UTF-16. Otherwise, UTF-8 is tried first, then Windows-1252, unless the caller has its own decoder.
- */
+/** Reads text files with any line endings. The readers reject with an EncodingError if a file breaks the rule in strict-decoder.ts. */
 import { readFileSync } from 'node:fs';
-import { decodeText, detectBomEncoding } from '../../core/decode-text.ts';
+import { decodeText, EncodingError, getKeyEncoding } from '../../core/decode-text.ts';
+import { readByteOrderMark } from '../../core/portable/text/strict-decoder.ts';
 
 export interface FileLine {
   /** 1-based. */
@@ -16,23 +14,23 @@ export const LINE_BYTES_MAX: number = 16 * 1024 * 1024;
 /** Limitation: the maximum size of a file that must be read in full, such as one day of a channel in a Slack export. */
 export const WHOLE_BYTES_MAX: number = 128 * 1024 * 1024;
 
-type Decode = (bytes: Uint8Array) => string | Promise<string>;
-
 const LF = 10;
 const CR = 13;
 
-/** A secret may consist of random bytes, and guessing their encoding would change it. Only UTF-16 text is converted. */
+/**
+ * An existing secret must keep its value, and it may consist of random bytes that start like UTF-16. So the file is
+ * never rejected, and UTF-16 is converted only if the result looks like text.
+ */
 export function readSecretFile(path: string): string {
   const bytes = readFileSync(path);
-  const text = decodeText(bytes);
-  const isText = /^[\t-\r -~\xa0-\u052f]*$/.test(text);
-  return isText && detectBomEncoding(bytes) !== undefined ? text : bytes.toString();
+  const text = new TextDecoder(getKeyEncoding(bytes)).decode(bytes);
+  return /^[\t-\r -~\xa0-\u052f]*$/.test(text) ? text : bytes.toString();
 }
 
 /** Returns undefined if the file is too large. */
 export async function readText(
   chunks: AsyncIterable<Uint8Array>,
-  decode: Decode = decodeText,
+  name = 'the file',
 ): Promise<string | undefined> {
   const all: Uint8Array[] = [];
   let bytes = 0;
@@ -41,24 +39,24 @@ export async function readText(
     if (bytes > WHOLE_BYTES_MAX) return undefined;
     all.push(chunk);
   }
-  return decode(Buffer.concat(all));
+  return decodeText(Buffer.concat(all), name);
 }
 
 export async function* readLines(
   chunks: AsyncIterable<Uint8Array>,
-  decode: Decode = decodeText,
+  name = 'the file',
 ): AsyncGenerator<FileLine> {
   let number = 0;
   let held: Uint8Array[] = [];
   let heldBytes = 0;
-  const end = async (last: Uint8Array): Promise<FileLine> => {
+  const end = (last: Uint8Array): FileLine => {
     const isTooLong = heldBytes + last.length > LINE_BYTES_MAX;
     const line = held.length === 0 ? last : Buffer.concat([...held, last]);
     [held, heldBytes] = [[], 0];
     number += 1;
-    return { number, text: isTooLong ? undefined : await decode(line) };
+    return { number, text: isTooLong ? undefined : decodeText(line, name, number) };
   };
-  for await (const chunk of normalizeNewlines(toUtf8(chunks))) {
+  for await (const chunk of normalizeNewlines(toUtf8(chunks, name))) {
     let from = 0;
     for (let at = chunk.indexOf(LF); at >= 0; at = chunk.indexOf(LF, from)) {
       yield end(chunk.subarray(from, at));
@@ -85,13 +83,32 @@ async function* normalizeNewlines(chunks: AsyncIterable<Uint8Array>): AsyncGener
   }
 }
 
-async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Converts UTF-16 with a byte order mark, so that lines can be split at a byte. Other bytes pass through. */
+async function* toUtf8(
+  chunks: AsyncIterable<Uint8Array>,
+  name: string,
+): AsyncGenerator<Uint8Array> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let isFirst = true;
+  const convert = (bytes: Uint8Array, stream: boolean): Uint8Array => {
+    try {
+      return decoder === undefined ? bytes : Buffer.from(decoder.decode(bytes, { stream }));
+    } catch {
+      throw new EncodingError(name);
+    }
+  };
+  // The first chunk can end inside the mark.
+  let head: Uint8Array | undefined = new Uint8Array();
   for await (const chunk of chunks) {
-    const encoding = isFirst ? detectBomEncoding(chunk) : undefined;
-    if (encoding === 'utf-16le' || encoding === 'utf-16be') decoder = new TextDecoder(encoding);
-    isFirst = false;
-    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+    if (head === undefined) {
+      yield convert(chunk, true);
+      continue;
+    }
+    head = Buffer.concat([head, chunk]);
+    if (head.length < 2) continue;
+    const encoding = readByteOrderMark(head);
+    if (encoding?.startsWith('utf-16')) decoder = new TextDecoder(encoding, { fatal: true });
+    yield convert(head, true);
+    head = undefined;
   }
+  yield convert(head ?? new Uint8Array(), false);
 }

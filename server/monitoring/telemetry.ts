@@ -9,7 +9,7 @@ import type * as Sdk from '@opentelemetry/sdk-trace';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import { readProgramVersion } from '../../platform/system/version.ts';
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 type Environment = Readonly<Partial<Record<string, string>>>;
 
@@ -68,7 +68,7 @@ async function getProxyOptions(
   const read = (name: string): Buffer | undefined => {
     const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`];
     try {
-      return path ? Buffer.from(decodeTextFile(readFileSync(path))) : undefined;
+      return path ? Buffer.from(decodeKeyFile(readFileSync(path))) : undefined;
     } catch {
       // The exporter logs a warning about this file.
       return undefined;

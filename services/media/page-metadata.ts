@@ -1,6 +1,5 @@
 /** Extracts a page's metadata for a link preview. */
-import { isUtf8 } from 'node:buffer';
-import { decodeBuffer, getEncoding } from 'encoding-sniffer';
+import { decodeBuffer } from 'encoding-sniffer';
 import { Parser } from 'htmlparser2';
 import { isBlank, truncate } from '../../core/portable/text/text-cleanup.ts';
 
@@ -43,22 +42,15 @@ const ICON_SIDE_MIN = 48;
 const TOUCH_ICON_SIDE = 180;
 /** The number of characters to parse before checking again whether all metadata has been found. */
 const STEP = 64 * 1024;
+/** The HTML standard's prescan reads 1,024 bytes, but browsers also obey a later declaration. */
+const PRESCAN_BYTES = 64 * 1024;
 const CHARSET = /charset\s*=\s*["']?([^\s"';,]+)/i;
 const REFRESH = /^\s*[\d.]+[\s;,]+(?:url\s*=\s*)?["']?([^"']+)/i;
 /** Whitespace, control characters and bidirectional formatting characters. */
 const UNFIT = /[\s\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu;
 
 export function extractMetadata({ html, url, contentType }: Page): PageMetadata {
-  const [, label] = CHARSET.exec(contentType) ?? [];
-  const transport = label === undefined ? {} : { transportLayerEncodingLabel: label };
-  const guess = isMostlyUtf8(html) ? 'utf-8' : 'windows-1252';
-  const tentative = getEncoding(html, { ...transport, defaultEncoding: guess });
-  let head = parseHead(html, tentative);
-  // The prescan only reads the first 1,024 bytes. Browsers restart parsing if they find an encoding declaration later
-  // (HTML Standard §13.2.3.4), unless a byte order mark or the header has set the encoding.
-  const declared = getEncoding(Buffer.from(head.charsetTag), { defaultEncoding: guess });
-  const encoding = getEncoding(html, { ...transport, defaultEncoding: declared });
-  if (encoding !== tentative) head = parseHead(html, encoding);
+  const head = parseHead(decodePage(html, contentType));
   const base = resolveUrl(head.base, url) ?? url;
   const icons = head.icons.toSorted((a, b) => b.side - a.side).map(({ href }) => href);
   const pictures = [...head.getValues(PICTURES), ...icons].flatMap(
@@ -66,30 +58,34 @@ export function extractMetadata({ html, url, contentType }: Page): PageMetadata 
   );
   const refreshUrl = resolveUrl(head.refresh, base);
   const titles = [...head.getValues(TITLES), head.title].map((title) =>
-    toSingleLine(title, TITLE_MAX),
+    toPreviewText(title, TITLE_MAX),
   );
   return {
     ...(refreshUrl === undefined ? {} : { refreshUrl }),
     title: titles.find((title) => title !== '') ?? '',
-    description: toSingleLine(head.getValues(DESCRIPTIONS)[0] ?? '', DESCRIPTION_MAX),
+    description: toPreviewText(head.getValues(DESCRIPTIONS)[0] ?? '', DESCRIPTION_MAX),
     pictures: [...new Set(pictures)],
   };
 }
 
-/** Tolerates a few invalid bytes, because a page may be truncated in the middle of a character or contain stray bytes. */
-function isMostlyUtf8(html: Buffer): boolean {
-  if (isUtf8(html)) return true;
-  let balance = 0;
-  for (const char of html.toString('utf8'))
-    if (char > '\x7f') balance += char === '\ufffd' ? -1 : 1;
-  return balance >= 0;
+function decodePage(html: Buffer, contentType: string): string {
+  const [, label] = CHARSET.exec(contentType) ?? [];
+  const transport = label === undefined ? {} : { transportLayerEncodingLabel: label };
+  try {
+    return decodeBuffer(html, { ...transport, defaultEncoding: 'utf-8', maxBytes: PRESCAN_BYTES });
+  } catch {
+    // TextDecoder rejects the `replacement` encoding, in which browsers do not display any text.
+    return '';
+  }
 }
 
-function parseHead(html: Buffer, encoding: string): HeadParser {
+/** Omits text with invalid bytes, which means that the page does not declare its real encoding. */
+function toPreviewText(text: string, codePointsMax: number): string {
+  return text.includes('\ufffd') ? '' : toSingleLine(text, codePointsMax);
+}
+
+function parseHead(text: string): HeadParser {
   const head = new HeadParser();
-  // Browsers do not display any text in the `replacement` encoding, and TextDecoder rejects it.
-  if (encoding === 'replacement') return head;
-  const text = decodeBuffer(html, { transportLayerEncodingLabel: encoding });
   const parser = new Parser(head);
   for (let at = 0; at < text.length && !head.isKnown; at += STEP)
     parser.write(text.slice(at, at + STEP));
@@ -107,8 +103,6 @@ export function toSingleLine(text: string, codePointsMax: number): string {
 class HeadParser {
   base = '';
   title = '';
-  /** The first encoding declaration, as a tag that the prescan can read. */
-  charsetTag = '';
   refresh = '';
   readonly icons: Icon[] = [];
   readonly #metaValues = new Map<string, string>();
@@ -148,10 +142,8 @@ class HeadParser {
   }
 
   #onMetaTag(attributes: Readonly<Record<string, string>>): void {
-    const { property = '', name = '', content = '', charset } = attributes;
+    const { property = '', name = '', content = '' } = attributes;
     const header = attributes['http-equiv']?.toLowerCase();
-    const label = charset ?? (header === 'content-type' ? CHARSET.exec(content)?.[1] : undefined);
-    if (label !== undefined) this.charsetTag ||= `<meta charset="${label}">`;
     if (header === 'refresh') this.refresh ||= REFRESH.exec(content)?.[1] ?? '';
     if (content.trim() === '') return;
     // A tag may have both attributes, and `property` can contain a list of values.

@@ -34,7 +34,7 @@ import type { ApplicationId } from '../../core/rules/application.ts';
 import type { PushCredentials } from '../accounts/applications/contract.ts';
 import { ApplicationProviders } from './application-providers.ts';
 import { createOwnProvider } from './providers/own-provider.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 const SETTINGS = [
   ...['publicUrl', 'pushContact', 'pushPrivate', 'pushTrace', 'pushCanary', 'pushEncryptedSender'],
@@ -248,7 +248,7 @@ const REAL = { clock: REAL_CLOCK, timers: REAL_TIMERS, random: REAL_RANDOM };
 
 function readKeyFile(file: string): string {
   try {
-    return decodeTextFile(readFileSync(file));
+    return decodeKeyFile(readFileSync(file));
   } catch (cause) {
     throw new ParleyError('BAD_FIELD', `${file} cannot be read`, {}, { cause });
   }

@@ -10,7 +10,7 @@ import cassandra from 'cassandra-driver';
 import { ParleyError } from '../../core/errors.ts';
 import type { CassandraTarget } from './cassandra-url.ts';
 import { hedge, untilAborted } from './hedge.ts';
-import { decodeTextFile } from '../../core/decode-text.ts';
+import { decodeKeyFile } from '../../core/decode-text.ts';
 
 /** The deadline for connections, writes and schema changes, which no user waits for. */
 const BACKGROUND_MS = 15_000;
@@ -184,7 +184,7 @@ function shutDown(connecting: Promise<cassandra.Client>, kept?: cassandra.Client
 function buildClientOptions(target: CassandraTarget, host: string): cassandra.DseClientOptions {
   const { credentials, isTls, caFile } = target;
   const { loadBalancing, reconnection } = cassandra.policies;
-  const ca = caFile === undefined ? {} : { ca: decodeTextFile(readFileSync(caFile)) };
+  const ca = caFile === undefined ? {} : { ca: decodeKeyFile(readFileSync(caFile)) };
   return {
     contactPoints: [host],
     // The driver connects to the nodes that it discovers on this port.

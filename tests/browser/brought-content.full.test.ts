@@ -99,17 +99,18 @@ describe('content from elsewhere', () => {
     assert.equal(await page.locator('.row ol li').getAttribute('value'), '0');
   });
 
-  it('detects the encoding of a text file, and offers others', async () => {
+  it('asks for the encoding of a text file that is not UTF-8', async () => {
     const buffer = Buffer.from('96bc914f2c93fa9574', 'hex');
     await page
       .locator('.composer input[type=file]')
       .setInputFiles({ name: 'a.csv', mimeType: '', buffer });
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByRole('button', { name: 'Preview a.csv' }).click();
-    await page.getByText('名前,日付').waitFor();
+    await page.getByText('This file isn’t UTF-8 text.').waitFor();
+    assert.equal(await page.locator('.file-preview pre').count(), 0);
     await checkAccessibility(page, 'text encoding');
-    await page.getByLabel('Text encoding').selectOption('Windows-1252');
-    await page.getByText('–¼‘O,“ú•t').waitFor();
+    await page.getByLabel('Text encoding').selectOption('Shift_JIS');
+    await page.getByText('名前,日付').waitFor();
     await page.keyboard.press('Escape');
   });
 

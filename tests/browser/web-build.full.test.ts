@@ -130,10 +130,10 @@ describe('the web client build', () => {
     );
   });
 
-  it('the service worker does not download PDF.js, the encoding detector or <parley-chat>', () => {
+  it('the service worker does not download PDF.js or <parley-chat>', () => {
     assert.doesNotMatch(
       readFileSync(join(DIST, 'service-worker.js'), 'utf8'),
-      /pdfjs\/|jschardet|parley-chat/,
+      /pdfjs\/|parley-chat/,
     );
   });
 

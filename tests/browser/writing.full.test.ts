@@ -308,7 +308,7 @@ describe('writing and reading', () => {
       for (const [name, bytes, cause] of [
         ['cut.pdf', createPdf(['Results']).subarray(0, 60), 'is damaged'],
         ['locked.pdf', createPdf(['Results'], ENCRYPT), 'password-protected'],
-        ['core.log', Buffer.alloc(64), 'isn’t a text file'],
+        ['core.log', Buffer.alloc(64), 'isn’t UTF-8 text'],
       ] as const) {
         const dialog = await preview(name, bytes);
         await dialog.getByText(cause).waitFor();

@@ -38,7 +38,7 @@ const REVIEWED_PACKAGES = `
 @opentelemetry/exporter-trace-otlp-proto @opentelemetry/resources @opentelemetry/sdk-trace @peculiar/x509
 @platformatic/kafka @prometheus-io/client @simplewebauthn/server @zxcvbn-ts/language-common apns2 cassandra-driver
 commander encoding-sniffer eventsource-parser gemoji htmlparser2 jose nodemailer openid-client otpauth pg pino redis
-intl-messageformat jschardet markdown-it reflect-metadata sharp ts-mls undici web-push ws yauzl yazl uWebSockets.js @nats-io/transport-node
+intl-messageformat markdown-it reflect-metadata sharp ts-mls undici web-push ws yauzl yazl uWebSockets.js @nats-io/transport-node
 `
   .trim()
   .split(/\s+/);

@@ -6,7 +6,7 @@ import { describeMachine } from '../../../cli/capacity/calibration.ts';
 import { getBundledCostsPath, parseCosts } from '../../../cli/capacity/costs.ts';
 import { predictResidentBytes } from '../../../cli/capacity/node-memory.ts';
 import { fitSustained, predictCores, type Phase } from '../../../cli/capacity/sustained-fit.ts';
-import { decodeTextFile } from '../../../core/decode-text.ts';
+import { decodeText } from '../../../core/decode-text.ts';
 import { CONFIG_TABLE } from '../../../platform/config/config-table.ts';
 import { divideMemory } from '../../../platform/config/memory-budget.ts';
 import { getPoolSizes } from '../../../platform/system/pool-sizes.ts';
@@ -53,7 +53,7 @@ const TLS_STEPS: readonly Step[] = [RECONNECTS, DIRECTS, BUSY];
 /** Keeps the file's costs of batches, replication and Links, which one node with spare capacity cannot show. */
 export async function saveCosts(options: SustainedOptions, file: string): Promise<Report> {
   accessSync(dirname(file), constants.W_OK);
-  const text = decodeTextFile(readFileSync(existsSync(file) ? file : getBundledCostsPath()));
+  const text = decodeText(readFileSync(existsSync(file) ? file : getBundledCostsPath()), file);
   const trial = parseCosts(text, file);
   const plain = await withNode(options, SETTINGS, (run) => measureNode(run, STEPS));
   const secure = await withNode(

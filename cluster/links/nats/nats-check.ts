@@ -10,7 +10,7 @@ import { REAL_CLOCK, REAL_RANDOM } from '../../../platform/system/real-time.ts';
 import { openKeyFile } from '../../../storage-engine/key-file.ts';
 import { createNodeCertificates } from '../node-certificates.ts';
 import { connectNats, createNatsAccess, formatSubject } from './nats-access.ts';
-import { decodeTextFile } from '../../../core/decode-text.ts';
+import { decodeKeyFile } from '../../../core/decode-text.ts';
 
 type NatsConfig = Pick<
   Config,
@@ -31,9 +31,9 @@ export async function checkNats(config: NatsConfig): Promise<Diagnosis | undefin
     config.nodeTlsCertFile === ''
       ? await createNodeCertificates(secret, REAL_CLOCK)
       : {
-          cert: decodeTextFile(readFileSync(config.nodeTlsCertFile)),
-          key: decodeTextFile(readFileSync(config.nodeTlsKeyFile)),
-          ca: decodeTextFile(readFileSync(config.nodeTlsCaFile)),
+          cert: decodeKeyFile(readFileSync(config.nodeTlsCertFile)),
+          key: decodeKeyFile(readFileSync(config.nodeTlsKeyFile)),
+          ca: decodeKeyFile(readFileSync(config.nodeTlsCaFile)),
         };
   const access = createNatsAccess(urls, node, secret);
   const results = await Promise.allSettled(

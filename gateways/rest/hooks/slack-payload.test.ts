@@ -54,7 +54,7 @@ describe('the body of an incoming webhook', () => {
     );
   });
 
-  it('may have a byte order mark, or use a Windows encoding', async () => {
+  it('may have a byte order mark', async () => {
     const json = '{"text":"Büro"}';
     const utf16 = Buffer.from(`\ufeff${json}`, 'utf16le');
     for (const body of [
@@ -63,19 +63,31 @@ describe('the body of an incoming webhook', () => {
       `payload=${encodeURIComponent(`\ufeff${json}`)}`,
       utf16,
       Buffer.from(utf16).swap16(),
-      Buffer.from(json, 'latin1'),
-      'payload=%7B%22text%22:%22B%FCro%22%7D',
     ])
       assert.equal(await readText(body), 'Büro');
   });
 
-  it('is still read as UTF-8 if a script cut a character in half', async () => {
-    const body = Buffer.concat([
-      Buffer.from('{"text":"Büro '),
-      Buffer.from([0xc3]),
-      Buffer.from('"}'),
-    ]);
-    assert.equal(await readText(body), 'Büro \ufffd');
+  it('needs a charset for any other encoding, and is rejected with that advice', async () => {
+    const json = '{"text":"Büro"}';
+    const part = `--b\r\nContent-Disposition: form-data; name="payload"\r\n\r\n${json}\r\n--b--\r\n`;
+    const multipart = 'multipart/form-data; boundary=b';
+    for (const [body, type, charset] of [
+      [Buffer.from(json, 'latin1'), 'application/json', 'iso-8859-1'],
+      [Buffer.from(json, 'utf16le'), 'application/json', 'utf-16le'],
+      ['payload=%7B%22text%22:%22B%FCro%22%7D', 'application/x-www-form-urlencoded', 'cp1252'],
+      [Buffer.from(part, 'latin1'), multipart, 'windows-1252'],
+    ] as const) {
+      for (const wrong of ['', '; charset=utf-8', '; charset=nonsense'])
+        await assert.rejects(readText(body, type + wrong), {
+          words: /^invalid_payload: .*UTF-8.*encoding with charset/,
+        });
+      assert.equal(await readText(body, `${type}; charset=${charset}`), 'Büro');
+    }
+    const labeled = part.replace(
+      '\r\n\r\n',
+      '\r\nContent-Type: text/plain; charset=latin1\r\n\r\n',
+    );
+    assert.equal(await readText(Buffer.from(labeled, 'latin1'), multipart), 'Büro');
   });
 
   // https://github.com/mattermost/mattermost/issues/3502
@@ -112,16 +124,13 @@ describe('the body of an incoming webhook', () => {
       await assert.rejects(readText(body), { words: 'invalid_payload' }, body);
   });
 
-  it('stays Windows-1252 if two bytes happen to be valid UTF-8', async () => {
-    const body = Buffer.from('{"text":"\u0084Gruß\u0093 für"}', 'latin1');
-    assert.deepEqual(await readPayload(body, ''), { text: '„Gruß“ für' });
-  });
-
   it('follows the declared charset unless the bytes are UTF-8', async () => {
     const shiftJis = Buffer.from('{"text":"\x96\xbc\x91O"}', 'latin1');
     for (const body of [shiftJis, Buffer.from('{"text":"名前"}')])
       assert.deepEqual(await readPayload(body, 'application/json; charset=Shift_JIS'), {
         text: '名前',
       });
+    const iso2022 = '{"text":"\u001b$BL>A0\u001b(B"}';
+    assert.equal(await readText(iso2022, 'application/json; charset=ISO-2022-JP'), '名前');
   });
 });

@@ -1,9 +1,9 @@
 /** Parses the body of an incoming webhook request. Like Slack, it tolerates the sloppy input that shell scripts send. */
-import { isUtf8 } from 'node:buffer';
+import { buffer } from 'node:stream/consumers';
 import { Busboy } from '@fastify/busboy';
 import { checkJsonBudget } from '../../../api/codecs/decode-request.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { decodeUtf8OrWindows1252 } from '../../../core/lenient-utf8.ts';
+import { decodeStrictly } from '../../../core/portable/text/strict-decoder.ts';
 
 export type Payload = Readonly<Record<string, unknown>>;
 
@@ -14,6 +14,9 @@ const STRING_OR_TRAILING_COMMA =
   /"[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|["'][^]*|,(?=\s*[}\]])/g;
 /** The parts of a string that JSON may not allow. Other escapes match too, so that they stay whole. */
 const ESCAPE_OR_RAW = /\\[^]|"|[^ -\uffff]/g;
+const CHARSET = /;\s*charset="?([\w-]+)/i;
+const WRONG_ENCODING =
+  'invalid_payload: the body is not valid UTF-8. Send UTF-8, or name the encoding with charset in the Content-Type header';
 
 /** An error that carries Slack's error code, since that is what tools check for. */
 export class SlackError extends ParleyError {
@@ -36,27 +39,39 @@ export async function readPayload(
     const payload = meter(() => parseJson(text));
     if (typeof payload === 'object' && payload !== null && !Array.isArray(payload))
       return payload as Payload;
-  } catch {
+  } catch (thrown) {
+    if (thrown instanceof SlackError) throw thrown;
     // A body that cannot be parsed gets the same response as JSON that is not an object.
   }
   throw new SlackError('invalid_payload');
 }
 
-function extractJson(body: Buffer, contentType: string): string | Promise<string> {
+async function extractJson(body: Buffer, contentType: string): Promise<string> {
+  // Some scripts label plain JSON as a multipart form.
+  const isJson = decodeStrictly(body)?.trimStart().startsWith('{') === true;
+  if (!isJson && /^multipart\/form-data/i.test(contentType)) {
+    // Busboy does not report the charset of a part that it returns as bytes.
+    const header = /^content-type:.*charset=.*/im.exec(body.toString('latin1'))?.[0];
+    return decodeText(await readMultipartPayload(body, contentType), header ?? contentType);
+  }
   const text = decodeText(body, contentType).trim();
-  if (text.startsWith('{')) return text;
-  return /^multipart\/form-data/i.test(contentType)
-    ? readMultipartPayload(body, contentType)
-    : readFormPayload(text, contentType);
+  return text.startsWith('{') ? text : readFormPayload(text, contentType);
 }
 
-function readMultipartPayload(body: Buffer, contentType: string): Promise<string> {
+/** Returns bytes, because Busboy replaces the invalid bytes of a text field. */
+function readMultipartPayload(body: Buffer, contentType: string): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const form = new Busboy({ headers: { 'content-type': contentType }, isPartAFile: () => false });
-    form.on('field', (name, value) => {
-      if (name === 'payload') resolve(value);
+    const form = new Busboy({
+      headers: { 'content-type': contentType },
+      isPartAFile: (name) => name === 'payload',
     });
-    form.on('finish', () => resolve(''));
+    let payload: Promise<Buffer> | undefined;
+    form.on('file', (_name, part) => {
+      const bytes = buffer(part);
+      bytes.catch(reject);
+      payload ??= bytes;
+    });
+    form.on('finish', () => resolve(payload ?? Buffer.alloc(0)));
     form.on('error', reject);
     form.end(body);
   });
@@ -75,17 +90,15 @@ function readFormPayload(form: string, contentType: string): string {
   return decodeText(Buffer.from(bytes, 'latin1'), contentType);
 }
 
-/** Windows tools write UTF-16 with a byte order mark, or a regional encoding. Some label UTF-8 with another charset. */
+/** UTF-8 comes first, because some HTTP libraries label it with their default charset. */
 function decodeText(bytes: Buffer, contentType: string): string {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
-  const charset = /;\s*charset="?(?!utf|iso-8859-1\b|us-ascii)([\w-]+)/i.exec(contentType)?.[1];
-  try {
-    if (charset !== undefined && !isUtf8(bytes)) return new TextDecoder(charset).decode(bytes);
-  } catch {
-    // An unknown charset is ignored.
-  }
-  return decodeUtf8OrWindows1252(bytes);
+  const charset = CHARSET.exec(contentType)?.[1] ?? 'utf-8';
+  // All text in ISO-2022-JP is also valid UTF-8.
+  const [first, second] = /2022/.test(charset) ? [charset, 'utf-8'] : ['utf-8', charset];
+  const text =
+    decodeStrictly(bytes, { charset: first }) ?? decodeStrictly(bytes, { charset: second });
+  if (text === undefined) throw new SlackError(WRONG_ENCODING);
+  return text;
 }
 
 /** Rewrites a string in either kind of quotes as a JSON string. */

@@ -2,8 +2,9 @@
  * Distinguishes the JSON Lines files that contain history from those that users attached to messages. Anyone can attach
  * such a file, so treating one as history would let them forge other users' messages.
  */
+import { EncodingError } from '../../../core/decode-text.ts';
+import { readLines } from '../../../platform/system/file-text.ts';
 import { findFile, type Archive } from './archive.ts';
-import { readExportLines } from './export-decoder.ts';
 import { isObject, getObjects, getString, parseObject } from './json-fields.ts';
 
 const JSON_LINES = /\.(jsonl|ndjson)$/i;
@@ -30,10 +31,7 @@ export async function findHistoryFiles(archive: Archive): Promise<readonly strin
   // to be an attachment.
   for (const depth of [...new Set(candidates.map(getDepth))].sort((a, b) => a - b)) {
     const level = candidates.filter((path) => getDepth(path) === depth && !attached.has(path));
-    for (const path of level)
-      for await (const { text = '' } of await readExportLines(archive, path))
-        for (const named of findAttachedFiles(archive, text).filter((each) => each !== path))
-          attached.add(named);
+    for (const path of level) await addAttachedFiles(archive, path, attached);
     found.push(...level.filter((path) => !attached.has(path)));
   }
   return found;
@@ -41,7 +39,7 @@ export async function findHistoryFiles(archive: Archive): Promise<readonly strin
 
 /** Returns the first `type` found in the file's first lines, or ''. The readers report damaged lines later. */
 export async function readFirstLineType(archive: Archive, path: string): Promise<string> {
-  for await (const { number, text = '' } of await readExportLines(archive, path)) {
+  for await (const { number, text = '' } of readLines(await archive.open(path), path)) {
     const type = getString(parseObject(text), 'type').trim().toLowerCase();
     if (type !== '' || number >= FIRST_LINES_MAX) return type;
   }
@@ -50,6 +48,20 @@ export async function readFirstLineType(archive: Archive, path: string): Promise
 
 export function getDepth(path: string): number {
   return path.split('/').length - 1;
+}
+
+async function addAttachedFiles(
+  archive: Archive,
+  path: string,
+  attached: Set<string>,
+): Promise<void> {
+  try {
+    for await (const { text = '' } of readLines(await archive.open(path), path))
+      for (const named of findAttachedFiles(archive, text)) if (named !== path) attached.add(named);
+  } catch (thrown) {
+    // An attachment can have any encoding. If the file is history, its reader rejects the export.
+    if (!(thrown instanceof EncodingError)) throw thrown;
+  }
 }
 
 /** Parses a line in Parley's or Mattermost's format. */

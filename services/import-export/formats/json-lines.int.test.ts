@@ -306,16 +306,13 @@ describe('Parley’s own history format', () => {
       }
   });
 
-  it('is readable in every encoding that editors save it in', async () => {
+  it('is readable in UTF-8, and in UTF-16 with a byte order mark', async () => {
     const text = '{"type":"person","id":"zoë","name":"Zoë 漢"}\n';
-    const latin = '{"type":"person","id":"zoë","name":"Zoë"}\n';
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
     const forms: readonly (readonly [Buffer, string])[] = [
       [Buffer.from(text), 'Zoë 漢'],
       [utf16, 'Zoë 漢'],
       [Buffer.from(utf16).swap16(), 'Zoë 漢'],
-      [utf16.subarray(2), 'Zoë 漢'],
-      [Buffer.from(latin, 'latin1'), 'Zoë'],
     ];
     for (const [bytes, name] of forms) {
       const kept = new RecordingSink();

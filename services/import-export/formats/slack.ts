@@ -2,6 +2,7 @@
  * Reads a Slack export, which contains lists of users and conversations, and a folder per conversation with one file
  * per day. Uploaded files appear as links, although some tools also include the files themselves.
  */
+import { EncodingError } from '../../../core/decode-text.ts';
 import { convertAttachment } from '../../../core/markup/attachments.ts';
 import { toCardType } from '../../../core/markup/card-types.ts';
 import { convertMrkdwn, type NameResolver } from '../../../core/portable/markup/dialects.ts';
@@ -21,7 +22,6 @@ import {
   type SourceText,
 } from '../contract.ts';
 import { salvageEntries } from './damaged-list.ts';
-import { ExportDecoder } from './export-decoder.ts';
 import { readText } from '../../../platform/system/file-text.ts';
 import {
   isObject,
@@ -83,7 +83,6 @@ export async function readSlack(archive: Archive, sink: HistorySink): Promise<vo
 class SlackReader {
   readonly #archive: Archive;
   readonly #sink: HistorySink;
-  readonly #decoder: ExportDecoder;
   readonly #users = new Map<string, SourceUser>();
   /** Maps the bot IDs used in messages to the corresponding bot users. */
   readonly #bots = new Map<string, string>();
@@ -104,10 +103,6 @@ class SlackReader {
   constructor(archive: Archive, sink: HistorySink) {
     this.#archive = archive;
     this.#sink = sink;
-    const sampled = [...archive.files.keys()].filter(
-      (path) => DAY.test(path) || [...USERS_FILES, 'channels.json'].includes(path),
-    );
-    this.#decoder = new ExportDecoder(archive, sampled, sink);
   }
 
   async read(): Promise<void> {
@@ -186,16 +181,15 @@ class SlackReader {
     return [];
   }
 
-  /** Reports the problem and returns undefined if the file cannot be read. */
+  /** Reports the problem and returns undefined if the file cannot be read. Another encoding rejects the export. */
   async #readJson(path: string): Promise<unknown> {
     let text: string | undefined;
     try {
-      text = await readText(await this.#archive.open(path), (bytes) =>
-        this.#decoder.decode(path, bytes),
-      );
+      text = await readText(await this.#archive.open(path), path);
       if (text !== undefined) return JSON.parse(text) as unknown;
       this.#sink.reportSkipped('files that are too large', path);
     } catch (thrown) {
+      if (thrown instanceof EncodingError) throw thrown;
       const entries = this.#salvageList(path, text ?? '');
       if (entries.length > 0) return entries;
       const why = thrown instanceof Error ? thrown.message.slice(0, 200) : '';

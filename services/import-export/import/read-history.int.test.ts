@@ -29,35 +29,29 @@ async function read(files: Record<string, unknown>): Promise<readonly [string, n
 }
 
 describe('a history file', () => {
-  it('may use a regional encoding, which the report names', async () => {
-    for (const [encoding, name, hex] of [
-      ['shift_jis', '山田さんの予定表', '8e52936382b382f182cc975c92e8955c'],
-      ['gb18030', '王小明，星期一开会', 'cdf5d0a1c3f7a3acd0c7c6dad2bbbfaabbe1'],
-      ['windows-1251', 'Иван Петров', 'c8e2e0ed20cfe5f2f0eee2'],
-      ['windows-1250', 'Łukasz Żółć', 'a3756b61737a20aff3b3e6'],
-      ['euc-kr', '똠방각하 안녕하세요', '8c63b9e6b0a2c7cf20bec8b3e7c7cfbcbcbfe4'],
-      ['windows-1252', '£5', 'a335'],
-      ['windows-1252', 'Zoë Müller', '5a6feb204dfc6c6c6572'],
+  it('is rejected with its name and line if it has another encoding', async () => {
+    const valid = `${toJsonLines(messageLine('ana'))}\n`.repeat(5000);
+    const late = Buffer.from(valid + toJsonLines(messageLine('zoë')), 'latin1');
+    const day = Buffer.from('[{"user":"U1","ts":"1600000000.0",\n"text":"£5"}]', 'latin1');
+    const unmarked = Buffer.from(toJsonLines(VERSION, postLine('ana')), 'utf16le');
+    for (const [files, place] of [
+      [{ 'a.jsonl': late }, 'a.jsonl, line 5001'],
+      [{ 'a.jsonl': valid, 'b.jsonl': late }, 'b.jsonl, line 5001'],
+      [{ 'users.json': [], 'a/2020-09-13.json': day }, 'a/2020-09-13.json, line 2'],
+      [{ 'export.json': unmarked, 'data/a.png': 'x' }, 'export.json, line 1'],
     ] as const)
-      for (const [path, start, end] of [
-        ['a.jsonl', '{"type":"person","id":"U1","name":"', '"}'],
-        ['users.json', '[{"id":"U1","name":"u1","real_name":"', '"}]'],
-      ] as const) {
-        const bytes = Buffer.concat([
-          Buffer.from(start),
-          Buffer.from(hex, 'hex'),
-          Buffer.from(end),
-        ]);
-        const report = new ImportReport();
-        const { history } = await readHistory(
-          createMemoryArchive({ [path]: bytes }),
-          undefined,
-          report,
-        );
-        history.spool.close();
-        assert.equal(history.people.get('U1')?.displayName, name);
-        assert.ok(report.entries.some(({ what }) => what.includes(encoding)));
-      }
+      await assert.rejects(read(files), {
+        reason: 'BAD_FIELD',
+        message: new RegExp(`^${place}, is not valid UTF-8`),
+      });
+  });
+
+  it('is read although an attachment that looks like history has another encoding', async () => {
+    const attached = Buffer.from(toJsonLines(messageLine('zoë')), 'latin1');
+    const parley = toJsonLines(messageLine('ana', 'b.jsonl'));
+    assert.deepEqual(await read({ 'a.jsonl': parley, 'b.jsonl': attached }), ['parley', 1]);
+    const posts = toJsonLines(VERSION, postLine('ana'));
+    assert.deepEqual(await read({ 'a.jsonl': posts, 'data/b.jsonl': attached }), ['mattermost', 1]);
   });
 
   it('may have its extension or types in upper case', async () => {

@@ -1,5 +1,6 @@
 /** Parses an export from any supported application into users, conversations and a spool of messages. */
 import { isDeepStrictEqual } from 'node:util';
+import { readLines } from '../../../platform/system/file-text.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getRetentionMs } from '../../../core/rules/retention.ts';
 import type { Archive } from '../formats/archive.ts';
@@ -28,7 +29,6 @@ import { parseReminder, References } from '../formats/references.ts';
 import { deriveConversationTag, TIME_US_MAX } from '../row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from '../formats/slack.ts';
 import { Spool } from './spool.ts';
-import { readExportLines } from '../formats/export-decoder.ts';
 import { UnusedFiles } from '../formats/unused-files.ts';
 
 export const HISTORY_KINDS = ['slack', 'mattermost', 'parley'] as const;
@@ -366,7 +366,7 @@ export async function readHistory(
         `it contains no .jsonl file, which ${kind} exports require`,
       );
     for (const path of kind === 'slack' ? [] : lines) {
-      const read = await readExportLines(unused.archive, path, history);
+      const read = readLines(await unused.archive.open(path), path);
       if (kind === 'mattermost') await readMattermost(read, { archive, path }, history);
       else await readNativeLines(read, path, history);
     }

@@ -624,6 +624,7 @@ export type Messages = {
       binary: string;
       damaged: string;
       locked: string;
+      notUtf8: string;
       encoding: string;
       oldBrowser: string;
       noViewer: string;

@@ -5,7 +5,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeFileError } from './file-error.ts';
-import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
+import { decodeAs, decodeUnicode, ENCODINGS } from './decode-text.ts';
 import { getPreviewKind } from './file-kind.ts';
 import { useHost } from '../ui/host.ts';
 import { divideClusters } from '@parley/sdk/markup';
@@ -25,7 +25,7 @@ interface TextContent {
   readonly text: string;
   readonly isPartial: boolean;
   readonly bytes: Uint8Array;
-  /** Set if the encoding is a guess, which the user can correct. */
+  /** The user's choice, or '' until there is one. Undefined if the file needs no choice. */
   readonly encoding: string | undefined;
 }
 
@@ -76,8 +76,9 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
           )}
           {content.is === 'error' && <p role="alert">{content.message}</p>}
           {content.is === 'pdf' && PdfPages && <PdfPages blob={content.blob} onError={fail} />}
+          {content.is === 'text' && content.encoding === '' && <p role="alert">{text.notUtf8}</p>}
           {content.is === 'text' && <EncodingChoice content={content} onChange={setContent} />}
-          {content.is === 'text' && (
+          {content.is === 'text' && content.encoding !== '' && (
             // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the arrow keys scroll the text
             <pre tabIndex={0} dir="ltr">
               {divideClusters(content.text)}
@@ -99,13 +100,14 @@ function EncodingChoice({
   if (content.encoding === undefined) return null;
   const messages = strings.writing.file;
   const choose = (encoding: string): void => {
-    const text = decodeText(content.bytes, content.isPartial, encoding) ?? messages.binary;
+    const text = decodeAs(content.bytes, content.isPartial, encoding) ?? messages.binary;
     onChange({ ...content, encoding, text });
   };
   return (
     <label className="field">
       <span className="note">{messages.encoding}</span>
       <select className="input" value={content.encoding} onChange={(e) => choose(e.target.value)}>
+        <option value="" disabled hidden />
         {ENCODINGS.map((name) => (
           <option key={name}>{name}</option>
         ))}
@@ -126,11 +128,9 @@ async function readContent(file: Attachment, load: () => Promise<Blob>): Promise
   if (isPdf) return { is: 'pdf', blob };
   const isPartial = blob.size > TEXT_BYTES_MAX;
   const bytes = new Uint8Array(await blob.slice(0, TEXT_BYTES_MAX).arrayBuffer());
-  const encoding = await guessEncoding(bytes, isPartial);
-  const text = decodeText(bytes, isPartial, encoding);
-  return text === undefined
-    ? { is: 'error', message: messages.binary }
-    : { is: 'text', text, isPartial, bytes, encoding };
+  const text = decodeUnicode(bytes, isPartial);
+  const encoding = text === undefined ? '' : undefined;
+  return { is: 'text', text: text ?? '', isPartial, bytes, encoding };
 }
 
 /** PDF.js needs `Promise.withResolvers` and `ArrayBuffer.transferToFixedLength`, which Safari added in 17.4. */

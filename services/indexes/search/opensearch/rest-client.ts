@@ -8,7 +8,7 @@ import {
 } from '../../../../core/monitoring/diagnosis.ts';
 import { getErrorCode, ParleyError } from '../../../../core/errors.ts';
 import { parseSearchUrl, type SearchTarget } from '../../../../platform/outbound/search-url.ts';
-import { decodeTextFile } from '../../../../core/decode-text.ts';
+import { decodeKeyFile } from '../../../../core/decode-text.ts';
 
 /** The error of a response, or of one item in it. Its `reason` can quote the request, so it is never reported. */
 export interface EngineFailure {
@@ -101,7 +101,7 @@ export class RestClient {
       connections: CONNECTIONS_MAX,
       // With HTTP/2, the number of connections would not limit concurrent requests.
       allowH2: false,
-      connect: caFile === '' ? {} : { ca: decodeTextFile(readFileSync(caFile)) },
+      connect: caFile === '' ? {} : { ca: decodeKeyFile(readFileSync(caFile)) },
     });
     return this.#pool;
   }
