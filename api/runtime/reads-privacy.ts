@@ -6,7 +6,6 @@
  * assumed setting that turns out to be wrong, a second marker corrects it.
  */
 import { hex } from '../../core/bytes.ts';
-import { takeFirst } from '../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { commandCaller, commandKey, hideReads } from '../../core/commands/command.ts';
 import { IdMap } from '../../core/collections/id-map.ts';
@@ -158,7 +157,7 @@ export class ReadsPrivacy {
 
   /** Runs one lookup at a time. Users added in the meantime are batched into the next lookup. */
   async #lookUp(): Promise<void> {
-    const users = takeFirst(this.#pendingLookups.values(), LOOKUP_BATCH_MAX);
+    const users = this.#pendingLookups.values().take(LOOKUP_BATCH_MAX).toArray();
     const hiding = await this.#options.identity.findHidingReads(users).then(
       (hidden) => new Set(hidden.map(hex)),
       () => undefined,

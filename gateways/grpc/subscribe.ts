@@ -87,7 +87,7 @@ export class Subscriptions {
   /** Resubscribes and reads any rows that were missed in the shard, or in all shards. */
   resync(shard?: number): void {
     const missed = [...this.#subscribers.keys()]
-      .map(fromHex)
+      .map((key) => Uint8Array.fromHex(key))
       .filter((raw) => shard === undefined || getSlot(raw) % this.#stores.shardCount === shard);
     this.#stores.subscribe(missed, true);
     for (const raw of missed)
@@ -282,8 +282,4 @@ function parseConversations(
     isReading: false,
     isStale: false,
   }));
-}
-
-function fromHex(key: string): Uint8Array {
-  return Uint8Array.from(Buffer.from(key, 'hex'));
 }

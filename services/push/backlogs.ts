@@ -2,7 +2,7 @@
  * Spreads the scan of a conversation's long backlog over several rounds, so that other conversations do not wait for it.
  * Only sequence numbers are kept between rounds. The last round fetches those messages again, with the current markers.
  */
-import { groupBy, splitIntoChunks } from '../../core/collections/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
@@ -90,7 +90,7 @@ export class Backlogs {
     const added = changes.conversations
       .map((raw, i) => ({ raw, since: changes.since, after: (changes.firstRows[i] ?? 0) - 1 }))
       .filter(({ raw }) => known.length === 0 || !this.#backlogs.has(encodeUuid(raw)));
-    const requests = [...groupBy([...known, ...added], ({ since }) => since)].map(
+    const requests = [...Map.groupBy([...known, ...added], ({ since }) => since)].map(
       async ([since, own]) => {
         const conversations = own.map(({ raw }) => raw);
         const firstRows = own.map(({ after }) => after + 1);

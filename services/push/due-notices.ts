@@ -1,5 +1,4 @@
 /** Fetches the current state of the messages whose delayed pushes are due. */
-import { groupBy } from '../../core/collections/chunks.ts';
 import { toRawId } from './candidates.ts';
 import {
   findListed,
@@ -28,7 +27,9 @@ export async function fetchDueNotices<T extends DueDelivery>(
   conversations: Conversations,
   due: readonly T[],
 ): Promise<DueNotices<T>> {
-  const byShard = groupBy(due, ({ conversation }) => conversations.getShard(toRawId(conversation)));
+  const byShard = Map.groupBy(due, ({ conversation }) =>
+    conversations.getShard(toRawId(conversation)),
+  );
   const results = await Promise.all(
     [...byShard].map(([shard, deliveries]) =>
       fetchFromShard(fetcher, shard, deliveries).catch(() => []),
@@ -42,7 +43,7 @@ async function fetchFromShard<T extends DueDelivery>(
   shard: number,
   due: readonly T[],
 ): Promise<DueNotices<T>> {
-  const byConversation = groupBy(due, ({ conversation }) => conversation);
+  const byConversation = Map.groupBy(due, ({ conversation }) => conversation);
   const questions = [...byConversation].map(([id, own]) => ({
     conversation: toRawId(id),
     after: own.reduce((min, { sequence }) => Math.min(min, sequence), Infinity) - 1,

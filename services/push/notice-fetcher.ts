@@ -1,6 +1,5 @@
 /** Queries the broker for new activity in conversations, using as many requests as needed. */
 import { BoundedMap } from '../../core/collections/bounded-map.ts';
-import { groupBy } from '../../core/collections/chunks.ts';
 import { NO_ID } from '../../core/commands/command.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -98,7 +97,7 @@ export class NoticeFetcher {
     const getPage = (sequence: number): number => Math.floor(sequence / NOTICE_MESSAGES);
     const messages = new Map<number, FetchedMessage>();
     for (let left = [...new Set(sequences)]; left.length > 0;) {
-      const pages = groupBy(left, getPage);
+      const pages = Map.groupBy(left, getPage);
       const questions = [...pages.values()].map((page) => ({
         conversation,
         after: Math.min(...page) - 1,

@@ -1,5 +1,4 @@
 /** Determines what has become of the messages in members' states: their displayed notifications and their extras. */
-import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { toRawId } from './candidates.ts';
@@ -22,7 +21,7 @@ export class NotifiedStatus {
 
   /** A fetched reply has every member's thread marker, so a conversation's members share the queries. */
   async load(updates: readonly MemberUpdate[]): Promise<void> {
-    const groups = groupBy(updates.filter(needsFetch), ({ conversation }) => conversation);
+    const groups = Map.groupBy(updates.filter(needsFetch), ({ conversation }) => conversation);
     await Promise.all(
       [...groups].map(([id, own]) =>
         this.#fetch(id, own).catch((thrown: unknown) => this.#retryLater(own, thrown)),

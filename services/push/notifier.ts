@@ -4,7 +4,7 @@
  * member's waits release the journal position.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy, splitIntoChunks } from '../../core/collections/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { isQuietTime } from '../../core/portable/messages/quiet-time.ts';
 import { LEASE_MS, RENEW_MS } from '../../platform/journal/contract.ts';
@@ -109,7 +109,7 @@ export class Notifier {
       room: waits.room,
     };
     const decided = await decideCandidates(this.#deps, updates.flatMap(findCandidates));
-    const byMember = groupBy(decided, ({ delivery }) => getMemberKey(delivery));
+    const byMember = Map.groupBy(decided, ({ delivery }) => getMemberKey(delivery));
     for (const update of updates)
       addExtras(update, byMember.get(getMemberKey(update)) ?? [], clock.nowMs());
     const retractions = await findRetractions(this.#deps, updates, decided);

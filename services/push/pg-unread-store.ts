@@ -1,6 +1,5 @@
 /** The UnreadStore in PostgreSQL. */
 import type { Database, Row, Value } from '../../platform/database/database.ts';
-import { groupBy } from '../../core/collections/chunks.ts';
 import { readText } from '../../platform/database/rows.ts';
 import { NOT_ERASED, SCHEMA } from './push-schema.ts';
 import { QUEUED, toRoundEntry, type Delivery } from './push-tables.ts';
@@ -99,7 +98,7 @@ export class PgUnreadStore implements UnreadStore {
     if (users.length === 0) return new Map();
     const found = await this.#read('load_users', LOAD_USERS, [users]);
     const [states, counted] = [
-      groupBy(found.states.map(toState), ({ user }) => user),
+      Map.groupBy(found.states.map(toState), ({ user }) => user),
       new Set(found.counted),
     ];
     return new Map(

@@ -1,6 +1,6 @@
 /** Stores unread states in Redis, with one hash per user (docs/decisions/0121-unread-counts-in-redis.md). */
 import { randomBytes } from 'node:crypto';
-import { groupBy, splitIntoChunks } from '../../core/collections/chunks.ts';
+import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { DEADLINE_MS, type RedisScripts } from '../../platform/redis/redis-scripts.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
@@ -195,7 +195,7 @@ function createToken(): string {
 }
 
 function groupByUser<T extends Member>(members: readonly T[]): (readonly [string, T[]])[] {
-  return [...groupBy(members, ({ user }) => user)].flatMap(([user, own]) =>
+  return [...Map.groupBy(members, ({ user }) => user)].flatMap(([user, own]) =>
     splitIntoChunks(own, STATES_PER_CALL).map((chunk) => [user, chunk] as const),
   );
 }

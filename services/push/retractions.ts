@@ -1,5 +1,4 @@
 /** Finds the notifications to remove from devices, because their messages were read elsewhere or are no longer readable. */
-import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import {
   decideCandidates,
@@ -93,7 +92,7 @@ export async function findRetractions(
     [...new Set(browsers.map(({ person }) => person.user))],
     notices.epoch,
   );
-  const updated = groupBy(showing, ({ user }) => user);
+  const updated = Map.groupBy(showing, ({ user }) => user);
   const hasOthers = ({ delivery: { user, device, conversation } }: Addressed): boolean => {
     const shown = new Map(
       stored.get(user)?.states.map((one) => [one.conversation, one.notified?.shown]),

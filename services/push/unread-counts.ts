@@ -2,7 +2,6 @@
  * Sums badges from the stored unread counts, instead of querying every shard. All of a user's conversations are counted
  * before the first badge. After that, the workers update the counts from the journal.
  */
-import { groupBy } from '../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import {
@@ -118,7 +117,7 @@ export class UnreadCounts {
     const failed = new Set<string>();
     // If a count changes in every pass, the shard's worker is about to replace it anyway.
     for (let pass = 0, states = saved; pass < PASSES_MAX && states.length > 0; pass++) {
-      const requests = [...groupBy(states, ({ user }) => user)].map(([user, own]) =>
+      const requests = [...Map.groupBy(states, ({ user }) => user)].map(([user, own]) =>
         this.#findChanges(user, own, []).catch(() => void failed.add(user)),
       );
       states = (await Promise.all(requests)).flatMap((changes) => changes ?? []);
@@ -136,14 +135,16 @@ export class UnreadCounts {
     const { conversations, notices } = this.#options;
     const known = new Map(stored.map((state) => [state.conversation, state]));
     const ids = [...new Set([...known.keys(), ...open.map((id) => encodeUuid(id))])].map(toRawId);
-    const requests = [...groupBy(ids, (id) => conversations.getShard(id))].map(([shard, own]) => {
-      const questions = own.map((conversation) => ({
-        conversation,
-        after: NO_ROWS,
-        sinceIndex: -1,
-      }));
-      return notices.query(shard, questions, toRawId(user));
-    });
+    const requests = [...Map.groupBy(ids, (id) => conversations.getShard(id))].map(
+      ([shard, own]) => {
+        const questions = own.map((conversation) => ({
+          conversation,
+          after: NO_ROWS,
+          sinceIndex: -1,
+        }));
+        return notices.query(shard, questions, toRawId(user));
+      },
+    );
     const answers = (await Promise.all(requests)).flat();
     // The broker omits a conversation that a restore has removed.
     const current = new Map(

@@ -9,7 +9,6 @@
  * two cannot be distinguished by the response or its timing.
  */
 import { hex } from '../../../core/bytes.ts';
-import { takeFirst } from '../../../core/collections/chunks.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getSlot } from '../../../core/ids.ts';
@@ -322,7 +321,7 @@ export class Presence {
 
   /** Runs one lookup at a time. Users added in the meantime are batched into the next lookup. */
   async #runLookup(): Promise<void> {
-    const users = takeFirst(this.#pendingLookups.values(), LOOKUP_BATCH_MAX);
+    const users = this.#pendingLookups.values().take(LOOKUP_BATCH_MAX).toArray();
     for (const user of users) this.#pendingLookups.delete(hex(user));
     const { identity, timers } = this.#options;
     const found = await identity.getPresenceSettings(users).catch(() => undefined);

@@ -4,7 +4,6 @@
  * probes. After a day of failures the webhook is paused, and pending events stay queued.
  */
 import { BoundedMap } from '../../../core/collections/bounded-map.ts';
-import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Clock, Random } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
@@ -121,7 +120,7 @@ export class WebhookSender {
     untilMs: number,
   ): Promise<readonly Attempt[]> {
     const { post, createContentCheck, onResult, clock } = this.#options;
-    const lanes = groupBy(due, ({ key }) => key);
+    const lanes = Map.groupBy(due, ({ key }) => key);
     const waiting = [...lanes.values()];
     const tried: Attempt[] = [];
     const sendLanes = async (): Promise<void> => {

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { sameBytes } from '../../../core/bytes.ts';
-import { groupBy, splitIntoChunks } from '../../../core/collections/chunks.ts';
+import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';
@@ -116,7 +116,7 @@ export class SearchIndexer implements Consumer {
     this.#completeTimeMs ??= this.#options.clock.nowMs();
     this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CHANGES;
     const failed = new Map<number, string>();
-    for (const [epoch, shards] of groupBy(changes, (one) => one.epoch)) {
+    for (const [epoch, shards] of Map.groupBy(changes, (one) => one.epoch)) {
       const stale = await this.#findStale(epoch, shards.filter(hasHeads));
       this.#isBusy ||= countNewRows(stale) >= BUSY_CHANGES;
       const left = await this.#appendFromLogs(epoch, shards, stale);
@@ -199,7 +199,7 @@ export class SearchIndexer implements Consumer {
     stale: readonly StaleConversation[],
   ): Promise<readonly StaleConversation[]> {
     const { readLog, clock, throttle } = this.#options;
-    const byShard = groupBy(stale, ({ shard }) => shard);
+    const byShard = Map.groupBy(stale, ({ shard }) => shard);
     const readers = shards.map((one) => new LogReader(readLog, one, byShard.get(one.shard) ?? []));
     const left = new Set(stale);
     for (;;) {
@@ -227,7 +227,7 @@ export class SearchIndexer implements Consumer {
     failed: Map<number, string>,
   ): Promise<void> {
     const step = due.filter(({ shard }) => !failed.has(shard));
-    const byShard = groupBy(step, ({ shard }) => shard);
+    const byShard = Map.groupBy(step, ({ shard }) => shard);
     if (byShard.size > 1 && (await this.#tryIndex(epoch, step)) === undefined) return;
     // One unreadable shard must not hold back the others.
     for (const [shard, own] of byShard) {

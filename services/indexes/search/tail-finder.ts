@@ -2,6 +2,7 @@
  * Locates the rows that an index does not cover yet. The indexer's saved positions narrow a user's conversations to those
  * that have changed, and each conversation's progress determines its rows.
  */
+import { invariant } from '../../../core/invariant.ts';
 import {
   TAIL_ROWS_MAX,
   type IndexQuery,
@@ -10,7 +11,6 @@ import {
   type TailReader,
 } from '../../../api/routines/search-parts.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
-import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, getSlot, splitRawIds } from '../../../core/ids.ts';
@@ -87,7 +87,7 @@ export class TailFinder {
     );
     const positions = new Map(scanned.map(({ shard, position }) => [shard, position]));
     const shardCount = broker.getShardCount();
-    const byShard = groupBy(conversations, (id) => getSlot(id) % shardCount);
+    const byShard = Map.groupBy(conversations, (id) => getSlot(id) % shardCount);
     const answers = await this.#gather(
       [...byShard].map(async ([shard, ids]) => {
         const question = {
@@ -95,7 +95,9 @@ export class TailFinder {
           sinceIndex: positions.get(shard) ?? 0,
           conversations: joinIds(ids),
         };
-        return (await broker.readChanged(ids[0], { shards: [question] }, user)).shards;
+        const [first] = ids;
+        invariant(first !== undefined, 'tail-finder.group-not-empty');
+        return (await broker.readChanged(first, { shards: [question] }, user)).shards;
       }),
     );
     // After a split, a shard no longer reports the changes of its other half.

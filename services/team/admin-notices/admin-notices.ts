@@ -1,5 +1,4 @@
 /** Notifies admins, in batches, about waiting sign-ups, open reports, lasting SSO locks, suspended tokens and webhooks, and full storage. */
-import { groupBy } from '../../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
@@ -139,7 +138,7 @@ export class AdminNotices {
     const full = (await this.#options.measureStorage()).filter(
       ({ leftBytes, bytesMax }) => leftBytes < getReservedBytes(bytesMax),
     );
-    await runEach([...groupBy(full, ({ limit }) => limit)], ([topic, { length: count }]) =>
+    await runEach([...Map.groupBy(full, ({ limit }) => limit)], ([topic, { length: count }]) =>
       this.#notifyAdmins({ topic, count, newestMs: 0 }, STORAGE_PACE),
     );
   }

@@ -1,5 +1,5 @@
 /** Builds a user's Activity list on demand from the broker. Nothing is stored. */
-import { groupBy } from '../../../core/collections/chunks.ts';
+import { invariant } from '../../../core/invariant.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
@@ -59,16 +59,16 @@ async function listRecentConversations(
   broker: BrokerClient,
   user: Uint8Array,
 ): Promise<readonly { readonly raw: Uint8Array; readonly timeMs: number }[]> {
-  const byShard = groupBy(await broker.listOpenConversations(user), (raw) => broker.getShard(raw));
+  const byShard = Map.groupBy(await broker.listOpenConversations(user), (raw) =>
+    broker.getShard(raw),
+  );
   const answers = await Promise.all(
-    [...byShard].map(([shard, ids]) =>
-      broker.query(
-        'Link.Changed',
-        ids[0],
-        { shards: [{ shard, conversations: Buffer.concat(ids) }] },
-        user,
-      ),
-    ),
+    [...byShard].map(([shard, ids]) => {
+      const [first] = ids;
+      invariant(first !== undefined, 'activity.group-not-empty');
+      const shards = [{ shard, conversations: Buffer.concat(ids) }];
+      return broker.query('Link.Changed', first, { shards }, user);
+    }),
   );
   return answers
     .flatMap(({ shards }) => shards)

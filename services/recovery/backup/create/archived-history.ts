@@ -186,7 +186,7 @@ export async function restoreArchive(
   const damaged = new Set<string>();
   const countMissing = (ids: readonly string[]): Promise<void> =>
     runInBatches(ids, async (id) => {
-      if ((await table().get(fromHex(id))) === undefined) missing++;
+      if ((await table().get(Uint8Array.fromHex(id))) === undefined) missing++;
     });
   try {
     for await (const file of files) {
@@ -195,7 +195,7 @@ export async function restoreArchive(
       if (single !== undefined) {
         const record = await backups.read(file.parts[0] ?? '', file.path).catch(ignoreDamage);
         if (record === undefined) damaged.add(single);
-        else await restore(fromHex(single), record);
+        else await restore(Uint8Array.fromHex(single), record);
         continue;
       }
       const index = await readIndex(backups, file).catch(ignoreDamage);
@@ -205,7 +205,7 @@ export async function restoreArchive(
         isComplete &&= chains !== undefined;
         for (const id of chains ? [] : (index?.packs[i]?.ids ?? [])) damaged.add(id);
         const records = [...(chains?.values() ?? [])].flatMap((chain) => [...chain]);
-        await runInBatches(records, ([id, record]) => restore(fromHex(id), record));
+        await runInBatches(records, ([id, record]) => restore(Uint8Array.fromHex(id), record));
       }
       if (index === undefined) {
         if (!isComplete) missing++;
@@ -213,7 +213,7 @@ export async function restoreArchive(
       }
       // A replica that has not rewritten a segment yet still references the superseded version.
       await runInBatches(index.redirects, (redirect) =>
-        restore(...splitRedirect(fromHex(redirect))),
+        restore(...splitRedirect(Uint8Array.fromHex(redirect))),
       );
       if (index.missing.length > 0) incomplete.set(file.path, file);
     }
@@ -232,8 +232,4 @@ async function runInBatches<T>(
 ): Promise<void> {
   for (let at = 0; at < items.length; at += REQUESTS_AT_ONCE)
     await Promise.all(items.slice(at, at + REQUESTS_AT_ONCE).map(run));
-}
-
-function fromHex(text: string): Uint8Array {
-  return Buffer.from(text, 'hex');
 }

@@ -1,7 +1,6 @@
 /** Writes a source as the files of an export. Names start with the format, so that all formats can share a server. */
 import assert from 'node:assert/strict';
 import { crc32, deflateSync } from 'node:zlib';
-import { groupBy } from '../../../../core/collections/chunks.ts';
 import type { Json } from '../../../harness/users/rest-user.ts';
 import { listPosts, SHARED_MS, type Chat, type File, type Post, type Source } from './source.ts';
 
@@ -53,7 +52,7 @@ function pack(files: Files, path: string, { name, content, state }: File): strin
 }
 
 function groupReactions({ reactions }: Post): [string, string[]][] {
-  const grouped = groupBy(reactions, ([emoji]) => emoji);
+  const grouped = Map.groupBy(reactions, ([emoji]) => emoji);
   return [...grouped].map(([emoji, pairs]) => [emoji, pairs.map(([, person]) => person)]);
 }
 
