@@ -13,7 +13,7 @@ import { buildClusterView, describeUnreachable, type NodeResult } from '../clust
 import { describeMember } from '../map-service.ts';
 import { describeFailedCheck } from './checks.ts';
 import { FIX_CAUSE_FIRST, type Facts, type Finding } from './contract.ts';
-import { withDeadline } from './deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import { isReachable } from './node-findings.ts';
 
 export interface FactSources {

@@ -6,7 +6,7 @@ import type * as pb from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { CHECK_NAMES, evaluateChecks } from './checks.ts';
 import { addServiceFacts, collectFacts, type FactSources } from './collect-facts.ts';
 import type { Facts } from './contract.ts';
-import { withDeadline } from './deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import { isReachable } from './node-findings.ts';
 import { NodeProbes, type ProbeSources } from './node-probes.ts';
 import { SharedResult } from './shared-result.ts';

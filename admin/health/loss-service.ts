@@ -7,7 +7,7 @@ import type { LossWatch } from '../../services/recovery/losses/loss-watch.ts';
 import { describeFailedCheck } from './checks.ts';
 import { collectLosses, fetchCluster, type FactSources } from './collect-facts.ts';
 import { ACCEPTED_IDS_MAX } from './contract.ts';
-import { withDeadline } from './deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 
 export interface LossSources {
   /** Returns undefined on a node without the accounts database. */

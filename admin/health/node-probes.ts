@@ -24,7 +24,7 @@ import {
   findStalePositions,
   findUncopiedDatabase,
 } from '../../services/upgrades/database-probes.ts';
-import { withDeadline } from './deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import { FileProbe } from './file-probe.ts';
 import { findEventLosses } from './event-loss-probe.ts';
 import { listKeyFileAdvice } from './key-file-advice.ts';

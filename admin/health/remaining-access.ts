@@ -7,7 +7,7 @@ import { readUserId, toUuid } from '../../platform/database/rows.ts';
 import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { REMAINING_ACCESS } from './contract.ts';
-import { withDeadline } from './deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import { countWorkspaceWebhooks } from '../../services/backend/webhooks/workspace-webhooks.ts';
 
 type Queries = Pick<Database, 'query'>;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 
 export interface NodeProcessOptions {
   /** The node ID: 1, 2, 3 and so on. */

@@ -10,7 +10,7 @@ import type { Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage } from '../../core/errors.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
 import { MIB } from '../../core/units.ts';
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import {
   asBuffer,
   getBatchCost,

@@ -2,7 +2,7 @@
  * Runs background work in turns until it is stopped. The runner wakes the work, retries it with backoff, logs each
  * failure once, and reports failures and hangs (docs/decisions/0117-one-job-runner.md).
  */
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { getErrorCode, toParleyError } from '../../core/errors.ts';
 import {

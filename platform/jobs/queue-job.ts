@@ -2,7 +2,7 @@
  * A job that claims items from a queue, which all nodes share. An item that fails is skipped for the rest of a round, so
  * it never blocks the items behind it. Each new round retries all skipped items together, which preserves their order.
  */
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { MINUTE } from '../../core/units.ts';

@@ -2,7 +2,7 @@
  * Decides when to call an external service after failures. An item's failure delays only that item. An outage delays
  * every item, but never counts against one. The README describes the rule.
  */
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import { BoundedMap, BoundedSet } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';

@@ -1,5 +1,5 @@
 /** Routes a token refresh to the database or, with PARLEY_OUTAGE_REFRESH and during a confirmed outage, to the account log. */
-import { withDeadline } from '../../admin/health/deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import { ANONYMOUS } from '../../api/methods/caller.ts';
 import { readDirectory } from '../../api/sync/directory.ts';
 import { parseId, SEQUENCE_MAX } from '../../core/ids.ts';

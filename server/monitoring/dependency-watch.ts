@@ -2,7 +2,7 @@
  * Takes a node out of rotation while it lacks a dependency that most other nodes have. A node leaves only on the word of
  * peers that have just used all of their dependencies and are ready, so some node always stays.
  */
-import { withDeadline } from '../../admin/health/deadline.ts';
+import { withDeadline } from '../../platform/system/deadline.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { gauge, type Logger, type MetricSample } from '../../core/monitoring/observe.ts';
 import type { Dependency } from '../../platform/system/dependency-state.ts';

@@ -1,5 +1,5 @@
 /** Keeps an outage of the file store or the virus scanner from becoming a file's result. */
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';

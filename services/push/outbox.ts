@@ -3,7 +3,7 @@
  * list or in its own `deliveries` row. If the worker dies before it records the response, another worker sends the
  * notification again, which replaces the original on the device.
  */
-import { computeBackoffMs } from '../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
 import { encodeUuid, newRawId } from '../../core/ids.ts';

@@ -1,6 +1,6 @@
 /** The server's import methods, with retries. */
 import { ParleyError, getReasonRule } from '../../../core/errors.ts';
-import { computeBackoffMs } from '../../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as admin from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type {

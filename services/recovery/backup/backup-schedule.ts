@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../../core/clock.ts';
 import { gauge, type Logger, type MetricSample } from '../../../core/monitoring/observe.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
-import { computeBackoffMs } from '../../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';
 import { withoutLists, type BackupOutcome } from './backup-job.ts';
 import type { BackupSettings } from './backup-node.ts';

@@ -7,7 +7,7 @@ import { hex } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
-import { computeBackoffMs } from '../../../core/concurrency/backoff.ts';
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { describeJobError, Job } from '../../../platform/jobs/job.ts';
 import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
