@@ -4,6 +4,7 @@
  * lag (docs/decisions/0122-standby-reads-wait-for-replay.md).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { computeBackoffMs } from '../../core/portable/backoff.ts';
 import type { Diagnosis } from '../../core/monitoring/diagnosis.ts';
 import { ParleyError, retryError, toParleyError } from '../../core/errors.ts';
 import {
@@ -215,7 +216,7 @@ export class StandbyReads {
         }
         break;
       }
-      await sleep(Math.min(FIRST_PAUSE_MS * 2 ** attempt, PAUSE_MS_MAX));
+      await sleep(computeBackoffMs(attempt, FIRST_PAUSE_MS, PAUSE_MS_MAX));
     }
     return results;
   }

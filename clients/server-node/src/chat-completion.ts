@@ -1,4 +1,5 @@
 /** Requests a model's answer from an OpenAI-compatible endpoint. */
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import { platformFetch } from '../../../core/portable/platform-fetch.ts';
 import { ChatCompletionError } from '../../../core/model-stream/completion-error.ts';
 import { toCompletionsUrl } from '../../../core/model-stream/completions-url.ts';
@@ -121,7 +122,7 @@ async function* post(
     await response.body?.cancel().catch(() => undefined);
     yield '';
     // Jitter keeps concurrent answers from retrying together. After an abort, the next request throws.
-    const backoffMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** attempt);
+    const backoffMs = computeBackoffMs(attempt, BACKOFF_MS, BACKOFF_MS_MAX);
     await sleep(retryAfterMs + backoffMs * (0.5 + Math.random() / 2), signal);
   }
 }

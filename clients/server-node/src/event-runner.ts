@@ -1,4 +1,5 @@
 /** Runs a consumer's handler for several keys at once, and for each key in order. A failed event delays only its own key. */
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import { ParleyError } from './errors.ts';
 import { currentEvents, Progress } from './progress.ts';
 import { sleep } from './retries.ts';
@@ -278,7 +279,7 @@ function getElapsedDelayMs({ delayedMs, delayEndMs }: Queue<unknown, unknown>): 
 }
 
 function getRetryDelayMs(error: unknown, attempts: number): number {
-  const backoffMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** (attempts - 1));
+  const backoffMs = computeBackoffMs(attempts - 1, BACKOFF_MS_MIN, BACKOFF_MS_MAX);
   const requestedMs = error instanceof ParleyError ? error.retryAfterMs : 0;
   return requestedMs + backoffMs * (0.5 + Math.random() / 2);
 }

@@ -1,5 +1,6 @@
 /** Repeats a call with one idempotency key until it succeeds, fails permanently or reaches its deadline. */
 import type { DescMethod } from '@bufbuild/protobuf';
+import { computeBackoffMs } from '../../../core/portable/backoff.ts';
 import type { ItemError } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { BatchError, ParleyError } from './errors.ts';
 import { encodeRequest, type Output } from './messages.ts';
@@ -120,7 +121,7 @@ function checkBatch(latest: readonly ItemResult[], partial?: BatchError<ItemResu
 }
 
 export function getDelayMs({ retryAfterMs }: ParleyError, attempt: number): number {
-  const backoffMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** attempt);
+  const backoffMs = computeBackoffMs(attempt, BACKOFF_MS_MIN, BACKOFF_MS_MAX);
   return retryAfterMs + backoffMs * (0.5 + Math.random() / 2);
 }
 

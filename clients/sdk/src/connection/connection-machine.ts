@@ -8,6 +8,7 @@
  * them right now. The delay between attempts increases with each
  * failure, but is cut short when the network comes back or the user returns to the app.
  */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import type { Phase } from '../client-interface.ts';
 import { toKnownReason } from '../protocol/errors.ts';
 import type { EventContext } from '../host.ts';
@@ -256,7 +257,7 @@ export class ConnectionMachine {
   /** Retries the credential request with backoff, because the current token expires soon. */
   #retryCredential(retryAfterMs: number, moment: EventContext): void {
     if (!this.isReady) return;
-    const spread = Math.min(this.#maxMs, this.#baseMs * 2 ** Math.min(this.#fetchFailures, 16));
+    const spread = computeBackoffMs(Math.min(this.#fetchFailures, 16), this.#baseMs, this.#maxMs);
     this.#fetchFailures += 1;
     this.#setTimer('credential', Math.max(retryAfterMs, moment.chance * spread));
   }
@@ -322,7 +323,7 @@ export class ConnectionMachine {
     this.#drop();
     this.#mode = 'waiting';
     this.#reason = reason;
-    const spread = Math.min(this.#maxMs, this.#baseMs * 2 ** Math.min(this.#attempts, 16));
+    const spread = computeBackoffMs(Math.min(this.#attempts, 16), this.#baseMs, this.#maxMs);
     const delayMs = Math.max(retryAfterMs, moment.chance * spread);
     this.#attempts += 1;
     this.#notBeforeMs = moment.monotonicMs + retryAfterMs;

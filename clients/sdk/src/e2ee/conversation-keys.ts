@@ -3,6 +3,7 @@
  * the current secret is too old, or members can no longer process the group's commits. If a concurrent commit wins,
  * applies that commit instead.
  */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
 import type {
@@ -220,7 +221,7 @@ export class ConversationKeys {
           error instanceof ClientError && (RACES.has(reason) || shouldRetryLater(reason));
         if (!mayPass || tries === TRIES_MAX) throw error;
         if (reason === 'KEYS_EXHAUSTED') onWait?.(reason);
-        const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** tries) * host.random();
+        const pauseMs = computeBackoffMs(tries, PAUSE_MS, PAUSE_MS_MAX) * host.random();
         await new Promise<void>((resolve) => {
           host.after(Math.max(getRetryAfterMs(error), pauseMs), resolve);
         });

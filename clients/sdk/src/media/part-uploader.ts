@@ -1,4 +1,5 @@
 /** Uploads the parts of a file: whole on a fast connection, and otherwise in pieces that survive an interruption. */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { hashBytes, toBase64 } from './bytes.ts';
 import type { MediaServer } from './media-interface.ts';
@@ -197,7 +198,7 @@ export class PartUploader {
 }
 
 export function getBackoffMs(tries: number): number {
-  return Math.min(WAIT_MS_MAX, WAIT_MS * 2 ** tries);
+  return computeBackoffMs(tries, WAIT_MS, WAIT_MS_MAX);
 }
 
 export function isTransferError(error: unknown): error is ClientError {

@@ -14,7 +14,7 @@ import type { EventContext } from '../host.ts';
 import type { OutboxState } from './outbox-state.ts';
 import { toPut, withoutNumber } from './outbox-entry.ts';
 import type { ComparisonEvent } from './outbox-events.ts';
-import { computeBackoffMs, type OutboxLane } from './outbox-lane.ts';
+import { computeRetryDelayMs, type OutboxLane } from './outbox-lane.ts';
 import type { PendingSend } from './pending-send.ts';
 
 type ComparisonResult = Extract<ComparisonEvent, { is: 'compared' | 'unreadable' }>;
@@ -34,7 +34,10 @@ export class DoubtfulSends {
       if (!lane.isComparing) return;
       lane.isComparing = false;
       if (event.is === 'not-compared') {
-        const waitMs = Math.max(event.retryAfterMs, computeBackoffMs(lane.comparisonTries, moment));
+        const waitMs = Math.max(
+          event.retryAfterMs,
+          computeRetryDelayMs(lane.comparisonTries, moment),
+        );
         lane.comparisonTries += 1;
         lane.notBeforeMs = moment.monotonicMs + waitMs;
       } else {

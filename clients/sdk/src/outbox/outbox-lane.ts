@@ -11,6 +11,7 @@
  * can be adjusted at any point. We use the smaller of the device's and the server's elapsed times, so that a jump in
  * one clock does not cause messages to fail.
  */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import type { ConversationId, Sequence, WireError } from '../protocol/contract.ts';
 import { invariant, toKnownReason } from '../protocol/errors.ts';
 import type { EventContext } from '../host.ts';
@@ -150,7 +151,7 @@ export class OutboxLane {
   /** Delays the lane after a transient error. The server may have specified how long to wait. */
   delay(send: PendingSend, error: WireError, moment: EventContext): void {
     const shouldWait = REASONS[toKnownReason(error.reason)].retry === 'wait';
-    const waitMs = shouldWait ? WAIT_DEFAULT_MS : computeBackoffMs(send.tries, moment);
+    const waitMs = shouldWait ? WAIT_DEFAULT_MS : computeRetryDelayMs(send.tries, moment);
     send.tries += 1;
     this.waitUntil(moment.monotonicMs + Math.max(error.retryAfterMs ?? 0, waitMs));
     this.isSettling = true;
@@ -273,6 +274,6 @@ export class OutboxLane {
 }
 
 /** Capped exponential backoff with jitter. */
-export function computeBackoffMs(tries: number, { chance: jitter }: EventContext): number {
-  return (0.5 + jitter / 2) * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** tries);
+export function computeRetryDelayMs(tries: number, { chance: jitter }: EventContext): number {
+  return (0.5 + jitter / 2) * computeBackoffMs(tries, BACKOFF_BASE_MS, BACKOFF_MAX_MS);
 }

@@ -19,7 +19,7 @@ import {
   getDependencies,
 } from './outbox-entry.ts';
 import type { ServerEvent } from './outbox-events.ts';
-import { computeBackoffMs, type OutboxLane } from './outbox-lane.ts';
+import { computeRetryDelayMs, type OutboxLane } from './outbox-lane.ts';
 import type { PendingSend } from './pending-send.ts';
 
 export class ResponseHandler {
@@ -82,7 +82,8 @@ export class ResponseHandler {
     else if (reason === 'IDEMPOTENCY_CONFLICT' || reason === 'TOO_OLD') {
       // Checking the send against the server's rows gives it a new sequence number. If that number is also rejected,
       // back off to avoid a tight loop.
-      if (send.tries > 0) lane.waitUntil(moment.monotonicMs + computeBackoffMs(send.tries, moment));
+      if (send.tries > 0)
+        lane.waitUntil(moment.monotonicMs + computeRetryDelayMs(send.tries, moment));
       send.tries += 1;
       send.doubt = 'number-used';
     } else if (isVoid === true) lane.reencrypt(send, error, moment);

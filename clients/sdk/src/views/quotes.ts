@@ -4,6 +4,7 @@
  * could not be loaded is left empty. As long as a row is showing an empty quote, loading is retried after a delay or on
  * the next connection.
  */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import type { Quote } from '../message-interface.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
@@ -172,7 +173,7 @@ export class Quotes {
   /** Backs off before requesting more quotes, because those requests would fail in the same way. */
   #backOff(retryAfterMs: number): void {
     if (this.#cancelBackoff !== undefined) return;
-    const waitMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** this.#backoffCount);
+    const waitMs = computeBackoffMs(this.#backoffCount, RETRY_MS, RETRY_MS_MAX);
     this.#backoffCount += 1;
     this.#cancelBackoff = this.#context.host.after(Math.max(waitMs, retryAfterMs), () => {
       this.#cancelBackoff = undefined;

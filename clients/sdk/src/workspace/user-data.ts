@@ -1,4 +1,5 @@
 /** Synchronizes drafts, saved messages, unread marks and folders between the user's devices. */
+import { computeBackoffMs } from '../../../../core/portable/backoff.ts';
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { Engine } from '../engine.ts';
@@ -158,7 +159,7 @@ class UserDataSync implements UserData {
     // A failed write may have been applied, or may have conflicted with another device's write.
     this.#needsPull = true;
     if (!this.#canSync()) return;
-    const backoffMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** this.#failures++);
+    const backoffMs = computeBackoffMs(this.#failures++, RETRY_MS, RETRY_MS_MAX);
     const delayMs = Math.max(backoffMs, getRetryAfterMs(error));
     this.#cancelRetry = this.#engine.host.after(delayMs, () => this.#requestSync());
   }

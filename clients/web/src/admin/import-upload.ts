@@ -1,4 +1,5 @@
 /** Uploads an export in parts. The upload outlives the import page, so the admin can use the rest of the client. */
+import { computeBackoffMs } from '@parley/sdk/portable/backoff';
 import { hashBytes, PartUploader, putPart } from '@parley/sdk/media';
 import { useSyncExternalStore } from 'react';
 import { getMetadata, getReason } from '@parley/react/internal/text/reason-text.ts';
@@ -52,7 +53,7 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
       } catch (error) {
         if (tries === TRIES_MAX || !TEMPORARY.test(getReason(error) ?? '')) throw error;
         show({ file, sentBytes, isRetrying: true });
-        await new Promise((done) => setTimeout(done, Math.min(WAIT_MS_MAX, 250 * 2 ** tries)));
+        await new Promise((done) => setTimeout(done, computeBackoffMs(tries, 250, WAIT_MS_MAX)));
       }
     }
   };
