@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
+import { formatSize } from './amounts.ts';
 import { ParleyError } from '../core/errors.ts';
 import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
@@ -18,7 +19,7 @@ import {
   withJson,
   type JsonOption,
 } from './command-support.ts';
-import { pluralize, formatUtcTime, printMessage, formatSize, printTable } from './output.ts';
+import { pluralize, formatUtcTime, printMessage, printTable } from './output.ts';
 import { formatRestoreRanges } from './restore-ranges.ts';
 
 const EXIT_FAILED = 1;

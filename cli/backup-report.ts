@@ -1,7 +1,8 @@
 /** Formats backup tests and damage for `parley backup`. */
+import { formatSize } from './amounts.ts';
 import type { Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
-import { formatSize, formatUtcTime, pluralize } from './output.ts';
+import { formatUtcTime, pluralize } from './output.ts';
 
 /** Returns the TEST column of the list. */
 export function describeCondition({

@@ -3,12 +3,13 @@ import { createWriteStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
+import { formatSize } from './amounts.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { OMISSIONS } from '../platform/service/export-omissions.ts';
 import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
-import { pluralize, printMessage, formatSize } from './output.ts';
+import { pluralize, printMessage } from './output.ts';
 
 interface ExportOptions {
   readonly everything?: boolean;

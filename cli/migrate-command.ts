@@ -1,5 +1,6 @@
 /** Implements `parley migrate` and `parley adopt`. */
 import { Argument, Command, Option } from 'commander';
+import { formatSize } from './amounts.ts';
 import { ParleyError } from '../core/errors.ts';
 import type {
   MigrationOptions,
@@ -15,7 +16,7 @@ import {
   withJson,
   type JsonOption,
 } from './command-support.ts';
-import { formatSize, pluralize, printMessage } from './output.ts';
+import { pluralize, printMessage } from './output.ts';
 import { Progress } from './progress.ts';
 
 const CONSEQUENCES = {

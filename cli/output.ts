@@ -3,6 +3,7 @@
  * stderr. Names and devices are user input, so they are escaped and cannot move the cursor, break a line or change the
  * direction of adjacent text.
  */
+import { formatSize } from './amounts.ts';
 
 /**
  * Matches control characters, line separators, lone surrogates, and format characters other than the joiners that some
@@ -100,13 +101,6 @@ export function formatUtcTime(timeMs: number): string {
 
 export function pluralize(count: number, one: string): string {
   return `${count} ${one}${count === 1 ? '' : 's'}`;
-}
-
-const GB = 1e9;
-const MB = 1e6;
-
-export function formatSize(bytes: number): string {
-  return bytes >= GB ? `${(bytes / GB).toFixed(1)} GB` : `${Math.ceil(bytes / MB)} MB`;
 }
 
 export function formatStorage({

@@ -1,11 +1,10 @@
 /** `parley search …`: manages the message search index. */
 import { Command } from 'commander';
+import { formatSize } from './amounts.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { SearchIndex } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { escapeControls, printOutput, printMessage } from './output.ts';
-
-const MIB = 1024 * 1024;
 
 export function searchCommand(): Command {
   const search = new Command('search').description('manage the message search index');
@@ -44,7 +43,7 @@ function formatStatus(index: Plain<SearchIndex>): string {
 }
 
 function formatProgress({ shardsWhole, shards, bytes }: Plain<SearchIndex>): string {
-  const size = `${Math.ceil(bytes / MIB)} MiB`;
+  const size = formatSize(bytes);
   return shards > 0 && shardsWhole === shards
     ? `Search index: up to date, ${size}`
     : `Search index: ${shardsWhole} of ${shards} shards indexed, ${size}`;

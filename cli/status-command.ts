@@ -1,10 +1,11 @@
 /** Implements the `parley status` command. */
 import { Command } from 'commander';
+import { formatSize } from './amounts.ts';
 import { callCluster } from './awaited-nodes.ts';
 import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { describeNotRunning } from './findings.ts';
 import { formatNodeTable } from './node-commands.ts';
-import { formatUtcTime, printMessage, printOutput, formatSize, formatStorage } from './output.ts';
+import { formatUtcTime, printMessage, printOutput, formatStorage } from './output.ts';
 
 /** The exit code that service managers expect for "not running" (see the LSB "status" action). */
 const EXIT_NOT_RUNNING = 3;

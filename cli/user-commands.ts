@@ -1,5 +1,6 @@
 /** Implements the `parley user …` commands. */
 import { Argument, Command } from 'commander';
+import { formatSize } from './amounts.ts';
 import { KINDS } from '../admin/dependents/contract.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { User } from '../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -21,7 +22,6 @@ import {
   printOutput,
   printMessage,
   escapeControls,
-  formatSize,
   printTable,
 } from './output.ts';
 import { formatAdminDependents, formatDependents } from './dependents-report.ts';

@@ -52,7 +52,11 @@ export function diagnoseRedisError(thrown: unknown, use: RedisUse = RATE_LIMITS)
     return { cause, fix: `for every primary that CLUSTER SLOTS lists, ${fix}` };
   }
   // The library's timeout errors do not have a code, and one of them does not have a message either.
-  if (chain.some((error) => /TimeoutError|timed out/.test(error.constructor.name + error.message)))
+  if (
+    chain.some((error) =>
+      /TimeoutError|timed out|no response within/.test(error.constructor.name + error.message),
+    )
+  )
     return diagnoseTimeout();
   // An "unknown command" reply quotes the arguments, which may include a password.
   const [reply = ''] = (chain.at(-1)?.message ?? String(thrown)).split(', with args');

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { splitIntoChunks } from '../../core/collections/chunks.ts';
 import { ParleyError, toErrorMessage } from '../../core/errors.ts';
-import { REAL_TIMERS } from '../system/real-time.ts';
+import { withDeadline } from '../system/deadline.ts';
 import type { RedisConnection } from './redis-connection.ts';
 import { diagnoseRedisError, type RedisUse } from './redis-errors.ts';
 
@@ -57,7 +57,8 @@ export class RedisScripts {
       try {
         const connection = await opening;
         const running = chunk.map((call) => send(connection, call));
-        replies.push(...(await withDeadline(Promise.all(running))));
+        // Unlike the library's timeouts, this also covers redirections and the discovery of a cluster's nodes.
+        replies.push(...(await withDeadline(Promise.all(running), DEADLINE_MS)));
       } catch (thrown) {
         // A node that has left its cluster still accepts connections, so continue with the next URL.
         if (this.#connection === opening) this.#failures++;
@@ -92,7 +93,7 @@ export class RedisScripts {
       const opening = openRedis(url, onBroken, DEADLINE_MS);
       try {
         // One deadline per chunk replaces the library's timer per command.
-        return (await withDeadline(opening)).withCommandOptions({ timeout: 0 });
+        return (await withDeadline(opening, DEADLINE_MS)).withCommandOptions({ timeout: 0 });
       } catch (thrown) {
         this.#close(opening);
         this.#failures++;
@@ -119,14 +120,4 @@ async function runScript(
     if (!toErrorMessage(thrown).startsWith('NOSCRIPT')) throw thrown;
     return connection.eval(text, input);
   }
-}
-
-/** Unlike the library's timeouts, this also covers redirections and the discovery of a cluster's nodes. */
-function withDeadline<T>(work: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = REAL_TIMERS.after(DEADLINE_MS, () =>
-      reject(new ParleyError('BACKEND_UNAVAILABLE', 'timed out')),
-    );
-    work.finally(() => timer.cancel()).then(resolve, reject);
-  });
 }

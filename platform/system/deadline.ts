@@ -1,4 +1,4 @@
-/** Limits how long a health check waits. */
+/** Rejects with DEADLINE if the work takes too long. The work itself continues. */
 import { ParleyError } from '../../core/errors.ts';
 
 export function withDeadline<T>(work: Promise<T>, ms: number): Promise<T> {

@@ -169,7 +169,7 @@ describe('searching messages', () => {
     await server.start();
     await call('POST /messages', ann, { receiver_id: bob?.user_id, content: 'after the kill' });
     await isFound('kill', 1);
-    assert.match(parley('search', 'status'), /^Search index: up to date, \d+ MiB/);
+    assert.match(parley('search', 'status'), /^Search index: up to date, [\d.]+ (bytes|[KM]B)/);
     parley('search', 'rebuild');
     await waitFor(() => parley('search', 'status').includes('up to date'), 'the rebuild');
     await isFound('strassenfest', 89);
