@@ -20,7 +20,6 @@ export function createMembership(
       const request = { change: change === undefined ? '' : JSON.stringify(change) };
       return (await service().getCalls(node).syncClusterMap(request)).map;
     },
-    getFeatureLevel: async (node) => (await service().getCalls(node).getFeatureLevel({})).level,
     onChange: () => links()?.updateMembers(),
     // A removed node shuts down normally, so that it moves its clients and systemd does not restart it.
     onRemoved: () => process.kill(process.pid, 'SIGTERM'),

@@ -21,7 +21,7 @@ export interface ApplyContext {
   readonly live: LiveConversation;
   readonly targets: TargetCache;
   readonly rowSpace: RowAllocator;
-  /** Undefined until all replicas support the feature (features.ts). */
+  /** Undefined while an old log is replayed below the feature's level (features.ts). */
   readonly recentIds: RecentIds | undefined;
   readonly settings: ShardSettings;
   /** The index of the log entry being applied. */
@@ -55,7 +55,7 @@ export function computeImportTime(lastMs: number, originMs: number, stampMs: num
   return Math.max(lastMs, Math.min(originMs, stampMs));
 }
 
-/** Older replicas treat the system user like any other non-member, so it has no rights until all are upgraded. */
+/** In logs from below these levels, the system user had no more rights than any other non-member. */
 export function isSystemCaller({ settings }: ApplyContext, caller: Uint8Array): boolean {
   if (!isSystemUser(caller)) return false;
   const isBuiltIn = getApplication(caller) === BUILT_IN;

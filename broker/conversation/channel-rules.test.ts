@@ -165,7 +165,7 @@ describe('a name claim', () => {
     getSequence(channel.update(ANN, { ...publish, ...claim('private') }));
   });
 
-  it('is ignored before the upgrade, and optional for older gateways', () => {
+  it('is ignored before the upgrade, and optional in old logs', () => {
     assert.ok(new Channel(OLD).update(ANN, { name: 'new', ...claim('other') }).row);
     assert.ok(new Channel().update(ANN, { name: 'new' }).row);
   });

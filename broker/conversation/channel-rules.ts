@@ -41,8 +41,8 @@ export function hasMemberRight({ live: { header, member } }: ApplyContext, right
 }
 
 /**
- * Rejects a change that lists a name which the proposer has not reserved, or whose reservation may have ended. Older
- * gateways send no claim, and are trusted.
+ * Rejects a change that lists a name which the proposer has not reserved, or whose reservation may have ended. Entries
+ * in old logs have no claim, and are trusted.
  */
 export function checkNameClaim(
   { live, settings, clockMs }: ApplyContext,

@@ -198,7 +198,7 @@ function formatReactions(applied: ApplyResult, slot = -1): string[] {
   );
 }
 
-/** Returns a direct conversation on a shard whose replicas all support every row kind. */
+/** Returns a direct conversation on a shard whose level has every row kind. */
 function createDirect(): DirectFixture {
   const direct = new DirectFixture();
   direct.shard.settings({});
@@ -347,7 +347,7 @@ describe('kinds that are not enabled yet', () => {
     assertRejected(fresh.send(fresh.a, buildDelete(1)), 'MESSAGE_UNKNOWN');
   });
 
-  it('are enabled once all replicas of the shard support them', () => {
+  it('are rejected in a log from below their level', () => {
     const direct = new DirectFixture();
     const { a, b, shard } = direct;
     direct.send(a);
@@ -357,7 +357,7 @@ describe('kinds that are not enabled yet', () => {
     getSequence(direct.send(b, buildReaction(1, '👍')));
   });
 
-  it('include expiring messages, which replicas of older versions also reject', () => {
+  it('include expiring messages, which such a log also rejected', () => {
     const direct = new DirectFixture();
     const { a, id, shard } = direct;
     shard.settings({ featureLevel: 1 });

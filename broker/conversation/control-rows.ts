@@ -61,7 +61,7 @@ export function isControlKind(bodyKind: number): boolean {
   return CONTROLS[bodyKind] !== undefined;
 }
 
-/** Returns the handler for a control row, or undefined if there is no handler or some replicas do not support it yet. */
+/** Returns the handler for a control row, or undefined if there is no handler at the level of the log that is being replayed. */
 export function findControlHandler(
   { settings }: ApplyContext,
   bodyKind: number,

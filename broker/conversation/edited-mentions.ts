@@ -15,7 +15,7 @@ export interface MentionChange {
   readonly after: Mentions;
 }
 
-/** Returns undefined if the edit keeps the mentions, or if its gateway or some replica does not support changing them. */
+/** Returns undefined if the edit keeps the mentions, or if it is replayed from a log in which edits could not change them. */
 export function findMentionChange(
   { settings }: ApplyContext,
   edit: SendView,

@@ -42,7 +42,7 @@ describe('turning on encryption', () => {
     assert.equal(deleted.overlay?.erased, true);
   });
 
-  it('is rejected in a blocked DM, and until every replica supports the feature level', () => {
+  it('is rejected in a blocked DM, and in a log from below its level', () => {
     const blocked = new DirectFixture(createShard());
     blocked.send(blocked.a);
     blocked.shard.block(blocked.b, blocked.a, true);

@@ -26,7 +26,7 @@ export function applyEnableEncryption(
   command: UpdateConversationCommand,
 ): ApplyResult {
   const { live, conversation, settings } = context;
-  // Older replicas ignore the flag and leave the state unchanged, so this replica must not change the state either.
+  // In a log from below this level, the command left the state unchanged, so its replay must too.
   if (settings.featureLevel < FEATURE_LEVEL.hardening)
     return reject(
       context,

@@ -193,7 +193,7 @@ describe('an encrypted conversation', () => {
     getSequence(send(OWNER, buildSealed(commit)));
   });
 
-  it('is rejected as an unknown kind until all replicas of the shard support it', () => {
+  it('is rejected as an unknown kind in a log from below its level', () => {
     const chat = createDirect(FEATURE_LEVEL.imports);
     assertRejected(chat.send(chat.a, buildCommit(0)), 'FEATURE_DISABLED');
     getSequence(chat.send(chat.a));

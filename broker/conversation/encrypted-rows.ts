@@ -46,7 +46,7 @@ export function checkFirstEncrypted(context: ApplyContext, send: SendView): Reje
   return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : encryptionMismatchError();
 }
 
-/** Replicas running older versions do not recognize encrypted sends and reject them. */
+/** Encrypted sends in a log from below this level were rejected, so their replay must be too. */
 function supportsEncryption({ settings }: ApplyContext): boolean {
   return settings.featureLevel >= FEATURE_LEVEL.sealed;
 }

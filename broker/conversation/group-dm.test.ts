@@ -134,7 +134,7 @@ describe('a group DM', () => {
     );
   });
 
-  it('is not created before the upgrade has finished', () => {
+  it('is not created in a log from below its level', () => {
     const shard = new DmShard(FEATURE_LEVEL.hardening);
     assertRejected(shard.open(), 'FEATURE_DISABLED');
     const { id } = shard.createGroup(ANN, [BOB, CID]);

@@ -83,12 +83,12 @@ export const BUCKET_MS: number = 30 * 24 * 3_600_000;
 export const INLINE_SLOTS_MAX = 16;
 export const PAGE_SLOTS = 64;
 
-/** Replicas below feature level `groupDms` would treat a group DM as an ordinary group. */
+/** Stored from feature level `groupDms` on. */
 export const HEADER_KIND = { groupDm: 0, direct: 1, group: 2, shardSettings: 3 } as const;
 
 const KIND_MASK = 3;
 
-/** These bits share a byte with the kind. Replicas below feature level `hardening` cannot read a header that has any. */
+/** These bits share a byte with the kind. */
 export const PROPERTY_BIT = {
   channel: 4,
   archived: 8,
@@ -99,7 +99,7 @@ export const PROPERTY_BIT = {
   deleted: 128,
 } as const;
 
-/** These bits share a u16 with the topic's length. Replicas below feature level `channelRules` cannot read a header that has any. */
+/** These bits share a u16 with the topic's length. */
 export const MEMBER_RIGHT = { pin: 0x4000, topic: 0x8000 } as const;
 const RIGHTS_MASK = MEMBER_RIGHT.pin | MEMBER_RIGHT.topic;
 
@@ -112,11 +112,11 @@ export const HEADER_FLAG = {
   paged: 8,
   /** Sender records are stored under their own keys instead of after the header. */
   sendersApart: 16,
-  /** A message has been pinned or the history has been trimmed. Replicas at feature level 1 cannot read a header with this flag. */
+  /** A message has been pinned or the history has been trimmed. */
   more: 32,
-  /** The group has, or had, a description or invitations. Replicas at feature level 2 cannot read such a header. */
+  /** The group has, or had, a description or invitations. */
   about: 64,
-  /** One user in a direct conversation has blocked the other. Replicas below feature level `people` cannot read such a header. */
+  /** One user in a direct conversation has blocked the other. */
   frozen: 128,
 } as const;
 
@@ -124,11 +124,11 @@ export const SETTINGS_BIT = {
   historyAll: 1,
   sendAdminsOnly: 2,
   addMembersToo: 4,
-  /** Content is permanently end-to-end encrypted. Replicas below feature level `sealed` cannot read such a header. */
+  /** Content is permanently end-to-end encrypted. */
   sealed: 8,
-  /** The conversation has, or had, its own retention period. Replicas below feature level `kept` cannot read such a header. */
+  /** The conversation has, or had, its own retention period. */
   kept: 16,
-  /** Encryption was turned on after the first row. Replicas below feature level `hardening` cannot read such a header. */
+  /** Encryption was turned on after the first row. */
   encryptedLater: 32,
   /** The group has a key or custom data. This bit and the next also require feature level `hardening`. */
   application: 64,

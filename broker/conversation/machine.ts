@@ -456,7 +456,7 @@ function dispatchSend(context: ApplyContext, bytes: Uint8Array): ApplyResult {
   return applySend(context, openSend(context, command));
 }
 
-/** Until all replicas support threads, a reply has an unknown body kind, so that every version rejects it alike. */
+/** A reply in a log from before threads was rejected as an unknown body kind, so its replay must be too. */
 function openSend({ settings }: ApplyContext, bytes: Uint8Array): SendView {
   const isUnsupported = settings.featureLevel < FEATURE_LEVEL.hardening && isThreadReply(bytes);
   return new SendView(isUnsupported ? bytes.with(SEND_OFFSET.bodyKind, 0) : bytes);

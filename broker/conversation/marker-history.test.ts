@@ -45,7 +45,7 @@ describe('the receipt times of a message', () => {
     assert.equal(flushHistories(chat).length / 2, 510);
   });
 
-  it('are not stored until all replicas support them', () => {
+  it('are not stored in a log from below their level', () => {
     const chat = createChat(4, FEATURE_LEVEL.kept);
     const before = mark(chat, { read: 2 });
     assert.equal(flushHistories(chat), '');

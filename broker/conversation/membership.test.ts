@@ -454,7 +454,7 @@ describe('a block', () => {
     assert.deepEqual(seen(), [3, 3, 1, 1]);
   });
 
-  it('does not hide markers until all replicas support it (feature level)', () => {
+  it('does not hide markers in a log from below its level', () => {
     const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     shard.settings({ featureLevel: FEATURE_LEVEL.rows });

@@ -159,7 +159,7 @@ const CASES: Record<
 describe('the notification rule in the state machine', () => {
   for (const [title, each] of Object.entries(CASES)) {
     it(title, () => assert.deepEqual(each.run(FEATURE_LEVEL.notificationRule), each.now));
-    it(`does not apply before all replicas support it: ${title}`, () =>
+    it(`does not apply in a log from below its level: ${title}`, () =>
       assert.deepEqual(each.run(FEATURE_LEVEL.notificationRule - 1), each.before));
   }
 
@@ -175,7 +175,7 @@ describe('the notification rule in the state machine', () => {
     assert.equal(now, `0108${fields}0110000000${hex(BO)}`);
   });
 
-  it('keeps the mentions if an older gateway sent the edit', () => {
+  it('keeps the mentions if an edit in an old log does not list them', () => {
     const group = new Fixture(FEATURE_LEVEL.notificationRule);
     group.send({ bodyKind: BODY_KIND.edit, target: group.send({ mentions: [BO] }) });
     assert.equal(group.mentionCount, 1);

@@ -22,9 +22,9 @@ import { ROW_FLAG, type RowView } from '../../core/commands/row.ts';
 
 const OVERLAY_VERSION = 1;
 const DELETED = 1;
-/** Replicas below feature level `hardening` cannot read an overlay with this flag. */
+/** Stored from feature level `hardening` on. */
 const HAS_THREAD = 2;
-/** Replicas below feature level `notificationRule` cannot read an overlay with this flag. */
+/** Stored from feature level `notificationRule` on. */
 const HAS_MENTIONS = 8;
 
 export interface Mentions {

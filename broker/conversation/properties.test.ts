@@ -93,7 +93,7 @@ describe('a channel', () => {
     return { shard, id };
   }
 
-  it('is not created while an older replica would ignore the change', () => {
+  it('is not created in a log from below its level', () => {
     const shard = new Shard();
     shard.settings({ featureLevel: FEATURE_LEVEL.kept });
     const { id } = shard.createGroup(ANN, [BOB]);

@@ -45,7 +45,7 @@ export function readProperties(header: HeaderCursor): ConversationProperties {
   };
 }
 
-/** Older replicas ignore a command's properties, so every replica must ignore them until all are upgraded. */
+/** Drops the properties that had no effect at the level of an old log, so that its replay has the same outcome. */
 export function omitUnsupported({ settings }: ApplyContext, command: Command): Command {
   if (settings.featureLevel >= FEATURE_LEVEL.channelRules || !('properties' in command))
     return command;

@@ -16,7 +16,6 @@ import type {
   Restriction,
 } from './contract.ts';
 import { countDeletedUnread } from './deleted-unread.ts';
-import { FEATURE_LEVEL } from './features.ts';
 import { getVisibleMarkers } from './frozen-markers.ts';
 import { BUCKET_BYTES, SETTINGS_BIT } from './header.ts';
 import { groupGuestsByInvitation, readInvitations } from './invitations.ts';
@@ -64,7 +63,6 @@ export class ResidentView implements ConversationView {
     return this.#listGroupDmUsers((member) => member.isPresent);
   }
   get groupDmRemovedUsers(): readonly Uint8Array[] {
-    if (this.#settings.featureLevel < FEATURE_LEVEL.groupDmRemovedUsers) return [];
     return this.#listGroupDmUsers((member) => !member.isPresent && member.has(MEMBER_FLAG.removed));
   }
   get titleUsers(): readonly Uint8Array[] {

@@ -373,8 +373,8 @@ function checkReplyTarget(context: ApplyContext, send: SendView): Rejection | un
 }
 
 /**
- * Rejects expiring messages until all replicas support expiry. Older replicas do not recognize these messages and
- * reject them, so this check must return the same error reason as they do.
+ * Expiring messages in a log from before expiry were rejected as unrecognized, so their replay must fail with the
+ * same reason.
  */
 function checkExpirySupport({ settings }: ApplyContext, send: SendView): Rejection | undefined {
   return send.expireAfterS > 0 && settings.featureLevel < FEATURE_LEVEL.rows

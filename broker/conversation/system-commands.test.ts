@@ -86,7 +86,7 @@ describe('the system user', () => {
     assertRejected(createGroupShard().apply(command), 'ROLE_REQUIRED');
   });
 
-  it('has no rights before all replicas are upgraded', () => {
+  it('has no rights in a log from below its level', () => {
     const shard = createShard(FEATURE_LEVEL.kept);
     const { id } = shard.createGroup(ANN, []);
     assertRejected(shard.send({ to: id, from: SYSTEM_USER }), 'CONVERSATION_UNKNOWN');

@@ -79,9 +79,9 @@ describe('thread replies', () => {
     assert.equal(shard.apply(build()).thread?.state.replies.length, 2);
   });
 
-  it('are rejected until all replicas support them', () => {
+  it('are rejected in a log from below their level', () => {
     const { shard, build } = createFixture({}, FEATURE_LEVEL.kept);
-    // An older replica does not look at the target of an unknown body kind.
+    // Version 0.2.0 did not look at the target of an unknown body kind.
     assertRejected(shard.apply(build({ target: 99 })), 'FEATURE_DISABLED');
   });
 
@@ -140,7 +140,7 @@ describe('thread replies', () => {
 });
 
 describe('unfollowing a thread', () => {
-  it('is a change for sync only once all replicas support it', () => {
+  it('is a change for sync only from its level on', () => {
     const isSynced = (featureLevel: number): boolean => {
       const { shard, id, build } = createFixture({}, featureLevel);
       shard.apply(build());

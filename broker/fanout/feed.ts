@@ -59,7 +59,7 @@ export class Feed {
   #areOthersMissed = false;
   /** Keyed by shard, longest wait first. */
   readonly #pauses = new Map<number, Pause>();
-  /** True once the gateway has sent `resume`. Older gateways and internal services never do. */
+  /** True once the gateway has sent `resume`. Internal services never do. */
   #isResumable = false;
 
   constructor(options: FeedOptions) {

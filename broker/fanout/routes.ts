@@ -17,12 +17,10 @@ export interface Outlet {
   admit(shard: number, index: number): boolean;
   /** The recipient handles collected for the current plan. Empty when no plan is in progress. */
   readonly planned: number[];
-  /** False for older gateways that do not support `arrival`. */
+  /** True once the gateway has sent an arrival query. Internal services never do. */
   readonly takesArrivals: boolean;
   /** True if the gateway has requested `membership` records. */
   readonly takesMemberships?: boolean;
-  /** True if the gateway accepts `hint` and `deviceQuery` records. */
-  readonly takesRelays?: boolean;
   /** False if the gateway lags so far that even pushes that cannot wait are dropped. */
   readonly hasQueueRoom?: boolean;
 }

@@ -225,19 +225,11 @@ export function isNewerMap(map: ClusterMap, known: ClusterMap | undefined): bool
   return map.epoch === known.epoch ? map.version > known.version : map.epoch > known.epoch;
 }
 
-/** Whether the map has a node ID or a shard count that needs feature level 10 on every node. */
+/** Whether the map has a node ID or a shard count that needs the compressed encoding. */
 export function isWideMap({ members, list, removed = [], placement }: ClusterMap): boolean {
   return (
     placement.length > NARROW_SHARDS_MAX ||
     [members, list.nodes, removed].some((nodes) => nodes.some(({ id }) => id > BYTE_NODE_ID_MAX))
-  );
-}
-
-/** The error for a wide map or node ID in a cluster that does not support it yet. */
-export function notWideError(cause: string): ParleyError {
-  return new ParleyError(
-    'FEATURE_DISABLED',
-    `${cause}, and node IDs above ${BYTE_NODE_ID_MAX} or more than ${NARROW_SHARDS_MAX} shards need version 0.5.0 on every node: start all nodes with that version or a later one and PARLEY_UPGRADE=finish, then try again`,
   );
 }
 

@@ -75,35 +75,6 @@ describe('couriers of several stores', () => {
     assert.ok(entries() - before <= 2 * LIMITS.shards, `${entries() - before} entries`);
   });
 
-  it('record their progress only when all replicas are known to support that record', async () => {
-    const cluster = await TestCluster.create(3, { limits: LIMITS });
-    cluster.kill(3);
-    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
-    await setUpGroup(cluster, 1);
-    await cluster.advance(3000);
-    const known = (): boolean[] =>
-      cluster.node(1).store.units.map(({ courier }) => courier.isPublished);
-    assert.deepEqual(new Set(known()), new Set([false]));
-    await cluster.revive(3);
-    await cluster.advance(5000);
-    assert.deepEqual(new Set(known()), new Set([true]));
-  });
-
-  it('tolerate stores of an older version by serving lists and logging nothing that those stores cannot read', async () => {
-    const cluster = new TestCluster(3, { limits: LIMITS });
-    cluster.old.add(3);
-    await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
-    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
-    await setUpGroup(cluster, 1);
-    await cluster.advance(4000);
-    for (const user of USERS) await listConversations(cluster, user);
-    for (const { store } of cluster.nodes)
-      for (const { courier } of store.units) assert.ok(!courier.isPublished);
-    cluster.old.clear();
-    await cluster.advance(5000);
-    await assertListed(cluster, [groupConversationRaw(ANA, testId(1, 6))]);
-  });
-
   it('lose no membership when the store that was delivering it fails', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     const groups: Uint8Array[] = [];

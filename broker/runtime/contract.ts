@@ -54,7 +54,7 @@ export interface Query {
   readonly device: Uint8Array;
   /** The protobuf-encoded request. The handler may retain it. */
   readonly request: Uint8Array;
-  /** Each Link has one such function, unless its gateway is older. */
+  /** Each Link has one such function, once it has sent its routes. */
   readonly notifyPresence?: PresenceNotifier | undefined;
 }
 

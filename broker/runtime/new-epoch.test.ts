@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { FEATURE_LEVEL_MAX } from '../conversation/features.ts';
 import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { TestNode } from './testing/test-node.ts';
@@ -33,6 +34,16 @@ describe('a new epoch', () => {
     cluster.kill(getDirectLeader(cluster));
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await sendMessages(cluster, 9, 1);
+  });
+
+  it('starts at the level that every shard had reached, even if this replica lagged behind it', async () => {
+    const node = await TestNode.create();
+    await node.stop();
+    // The node does not advertise this level, so only the epoch's own entries can set it.
+    const level = FEATURE_LEVEL_MAX + 1;
+    await node.beginEpoch(EPOCH, false, undefined, level);
+    await node.restart();
+    assert.ok(node.store.units.every(({ machine }) => machine.settings.featureLevel === level));
   });
 
   it('starts on a standalone node, even if an earlier attempt was interrupted', async () => {

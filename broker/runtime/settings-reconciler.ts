@@ -96,7 +96,7 @@ export class SettingsReconciler {
     const applied = settings.epoch === 0 ? undefined : settings;
     const { voters, outgoing, learners } = unit.log.status.configuration;
     const known = this.#options.getFeatureLevel([...voters, ...outgoing, ...learners]);
-    // All nodes of a new cluster run the same version. An existing cluster may include older nodes.
+    // All nodes of a new cluster run the same version. An existing shard rises only to the level that all of its replicas advertise.
     const featureLevel = applied === undefined ? wanted.featureLevel : known;
     const next = getSettingsUpdate({ ...this.#target, featureLevel }, applied);
     if (next === undefined) return;

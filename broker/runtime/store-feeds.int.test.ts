@@ -193,7 +193,7 @@ describe('a feed that a gateway resumes', () => {
   });
 });
 
-describe('the feed of an older gateway', () => {
+describe('the feed of an internal service, which never resumes', () => {
   it('announces a gap before the result of a check, even if the Link is full', async () => {
     const fixture = await FeedFixture.create();
     fixture.gateway.addRoutes(HANDLES);

@@ -406,7 +406,6 @@ export class Store implements Metered {
       },
       onLeaderChange: (shard, isLeading) => this.#onLeadershipChange(shard, isLeading),
       prepareSplit: (unit, entry) => this.splitter?.onEntry(unit, entry) === true,
-      areCurrent: (replicas) => this.#peers.areCurrent(replicas),
       submit: (destination, command, answerer, request) =>
         this.#peers.forwardToLeader(destination, command, answerer, request),
     };

@@ -7,8 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { journalKey } from '../../storage-engine/keys.ts';
-import { FEATURE_LEVEL } from '../conversation/features.ts';
-import { applyChange, type ClusterMap } from '../placement/cluster-map.ts';
+import { applyChange } from '../placement/cluster-map.ts';
 import { createBrokers, createLargeMap } from '../placement/testing/large-map.ts';
 import { assertMapHasRoom, decodeClusterMap, encodeClusterMap } from './map-codec.ts';
 import { encodeMapCommand } from './peers/map-replica.ts';
@@ -68,23 +67,6 @@ describe('the encoded cluster map', () => {
 });
 
 describe('stores with a wide cluster map', () => {
-  it('reject it until the replicas of the first shard have finished the upgrade', async () => {
-    const cluster = new TestCluster(3, { limits: { shards: 1 }, usesMap: true });
-    const setLevel = (node: number, featureLevel: number): unknown =>
-      Object.assign(cluster.node(node).store.options.settings, { featureLevel });
-    for (const node of [1, 2, 3]) setLevel(node, FEATURE_LEVEL.wideClusters - 1);
-    for (const node of [1, 2, 3]) await cluster.revive(node);
-    const { store } = cluster.node(1);
-    await cluster.until(() => store.clusterMap !== undefined);
-    const add = (): Promise<ClusterMap> => cluster.settle(store.changeClusterMap(ADD));
-    await assert.rejects(add(), /PARLEY_UPGRADE=finish/);
-    for (const node of [1, 2]) setLevel(node, FEATURE_LEVEL.wideClusters);
-    await assert.rejects(add(), { reason: 'SHARD_UNAVAILABLE' });
-    setLevel(3, FEATURE_LEVEL.wideClusters);
-    await add();
-    await cluster.until(() => cluster.node(3).store.clusterMap?.members.length === 4);
-  });
-
   it('replicate and store a map of 4,096 nodes', async () => {
     const cluster = await TestCluster.create(3, { limits: { shards: 1 }, usesMap: true });
     const { store } = cluster.node(cluster.getLeaders()[0] ?? 0);

@@ -19,7 +19,6 @@ import type {
 } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Invite } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { InvitationView } from '../conversation/contract.ts';
-import { FEATURE_LEVEL } from '../conversation/features.ts';
 import { canRoleInvite } from '../conversation/invite-commands.ts';
 import { openReadable } from './access.ts';
 import {
@@ -91,13 +90,12 @@ async function readInvite(
   const mayStillInvite =
     role !== undefined &&
     ((channel && request.creatorIsServerAdmin) || canRoleInvite(role, view.settings.addMembersToo));
-  const isOrphaned = reads.featureLevel(raw) >= FEATURE_LEVEL.hardening && !mayStillInvite;
   return {
     response: {
       name: view.name,
       pictureMediaId: view.pictureMediaId,
       memberCount: view.memberCount,
-      usedUp: isOrphaned || (usesMax > 0 && uses >= usesMax),
+      usedUp: !mayStillInvite || (usesMax > 0 && uses >= usesMax),
       closed: view.closed,
       expireTimeMs,
       guests: [...guests],
@@ -114,8 +112,7 @@ async function readInvite(
 
 /**
  * Returns whether all replicas of the conversation's shard support a feature level. Once this is true it stays true, so
- * a command that requires that level can safely be sent to any leader. A replica running an older version would be
- * unable to parse the command and would halt.
+ * a command that requires that level can safely be sent to any leader.
  */
 async function checkFeatureLevel(
   { reads, caller }: ReadContext,

@@ -52,24 +52,21 @@ describe('presence on a store that leads a shard again', () => {
 });
 
 describe('presence notices', () => {
-  it('contain each change, except for one empty notice to an older or lagging gateway', async () => {
+  it('contain each change, except for one empty notice to a lagging gateway', async () => {
     const node = await TestNode.create({
       queries: (reads) => createQueryHandler(reads, NOOP_LOGGER, new VirtualTime()),
     });
-    const { notices, presenceStates } = ROUTES_FEATURE;
     const encode = (request: Sparse<PresenceQuery>): Uint8Array =>
       getCodec(PresenceQuerySchema).encode(request);
-    const watchers = [notices | presenceStates, notices, notices | presenceStates].map(
-      (extra, i) => {
-        const gateway = node.connectGateway();
-        gateway.out.write({ kind: RECORD.routes, extra }, EMPTY);
-        const request = encode({ server: `${i}.0`, users: ANA, scoped: true });
-        gateway.query(QUERY['Link.Presence'], ANA, request);
-        return gateway;
-      },
-    );
+    const watchers = [0, 1].map((i) => {
+      const gateway = node.connectGateway();
+      gateway.out.write({ kind: RECORD.routes, extra: ROUTES_FEATURE.notices }, EMPTY);
+      const request = encode({ server: `${i}.0`, users: ANA, scoped: true });
+      gateway.query(QUERY['Link.Presence'], ANA, request);
+      return gateway;
+    });
     await node.time.settle();
-    node.stall(2);
+    node.stall(1);
     const reports = ['online', 'busy'].map((status, i) => ({
       ...{ user: ANA, status, version: i + 1, here: true },
     }));
@@ -80,6 +77,6 @@ describe('presence notices', () => {
         .getRecords(RECORD.presenceChanged)
         .map(({ payload }) => getCodec(PresenceAnswerSchema).decode(payload).states[0]?.status),
     );
-    assert.deepEqual(statuses, [['online', 'busy'], [undefined], [undefined]]);
+    assert.deepEqual(statuses, [['online', 'busy'], [undefined]]);
   });
 });

@@ -15,7 +15,6 @@ import type {
   GetThreadRequest,
   GetThreadResponse,
 } from '../../proto/gen/parley/client/v1/threads_pb.ts';
-import { FEATURE_LEVEL } from '../conversation/features.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { listFollowedThreads } from '../conversation/thread-index.ts';
 import {
@@ -143,7 +142,6 @@ async function readFollowedThreads(
 ): Promise<ReadResult<ThreadsAnswer>> {
   const index = await reads.readIndex(shard);
   const raws = splitRawIds(conversations);
-  const syncsFollows = raws.every((raw) => reads.featureLevel(raw) >= FEATURE_LEVEL.syncedFollows);
   const followers: Follower[] = [];
   await reads.loadConversations(raws, (_, view) => {
     const me = view !== undefined && view.overlayCount > 0 ? view.me(caller.user) : undefined;
@@ -169,7 +167,8 @@ async function readFollowedThreads(
     response: {
       threads: threads.sort(compareThreads).slice(0, limit),
       unreadThreads,
-      syncsFollows,
+      // A 0.7.0 gateway otherwise makes its clients reload the list after each reconnect.
+      syncsFollows: true,
     },
     index,
   };

@@ -13,7 +13,7 @@ import { isReason, ParleyError } from '../../core/errors.ts';
 import { truncate } from '../../core/portable/text/text-cleanup.ts';
 import { toRejection, toServiceError } from '../../gateways/grpc/grpc-calls.ts';
 
-/** `operator` is the OS username of the user who runs the command. It is empty for commands from an older version. */
+/** `operator` is the OS username of the user who runs the command. It is empty for calls from another node. */
 export type CallHandler = (
   method: DescMethod,
   request: Uint8Array,

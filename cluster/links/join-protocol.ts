@@ -14,7 +14,7 @@ import { deriveProof, type JoinCode } from './join-code.ts';
 /** `sealed` is the base64-encoded payload, which is decrypted with the join code. */
 type JoinResponse = { readonly sealed: string } | { readonly refusal: string };
 
-/** The ALPN name of this protocol. Nodes running an older version reject it. */
+/** The ALPN name of this protocol. */
 export const JOIN_PROTOCOL = 'parley-join/1';
 
 const LINE_CHARS_MAX = 100;

@@ -71,7 +71,7 @@ describe('tracking the starts of other nodes', () => {
     assert.match(known.getRejection(2, { ...run, name: 'copy' }) ?? '', /a copy/);
   });
 
-  it('handles an older node that reports no run', () => {
+  it('reads a run from a greeting, unless it is missing or malformed', () => {
     const run = { data: 'a', start: 3, name: 'b', earlier: ['c', 'd'] };
     assert.deepEqual(parseRun(encodeRun(run)), run);
     assert.deepEqual(parseRun({ run: 'a 3 b' }), { ...run, earlier: [] });

@@ -6,7 +6,7 @@
  *   run.json    {data, start, names[]}: this node's own run
  *   nodes.json  {cluster, nodes: {number: {data, start, name, former[], wasListed?}}}: the other nodes' runs
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../core/clock.ts';
 import { hex } from '../../core/bytes.ts';
@@ -48,11 +48,6 @@ export function beginRun(dataDir: string, random: Random): Run {
   const earlier = (last?.names ?? []).slice(0, EARLIER_MAX);
   writeFileAtomic(file, `${JSON.stringify({ data, start, names: [name, ...earlier] })}\n`);
   return { data, start, name, earlier };
-}
-
-/** Whether a cluster node has ever started on this data directory. */
-export function hasRun(dataDir: string): boolean {
-  return existsSync(join(dataDir, OWN_FILE));
 }
 
 /** Encodes the run as greeting fields. */

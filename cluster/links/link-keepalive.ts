@@ -6,8 +6,7 @@
  * The accepting end only answers: with a ping, if it has no data to send. The dialing end counts silence from its first
  * unanswered frame, so a Link in use fails as fast as any other.
  *
- * A quiet background Link waits 60 s instead, unless its node has stopped hearing the peer. The dialing end announces this
- * period only if the accepting end supports it, because 0.6.0 would close the Link.
+ * A quiet background Link waits 60 s instead, unless its node has stopped hearing the peer.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { HEARTBEAT_MS } from './link-router.ts';
@@ -27,13 +26,10 @@ export const SILENT_MS_MAX = 2500;
 const BUSY_MS_MAX = 15_000;
 /** Data replaces a ping only in the last part of the period, because the peer must tolerate a gap of a period plus that part. */
 const RECENT_SHARE = 0.25;
-/** The value of the dialing end's pings. Version 0.3.0 always sends 0, and ignores the value. */
+/** The value of the dialing end's pings. */
 const PING_VALUE = { heartbeats: 0, pingsOnly: 1, quiet: 2, background: 3 } as const;
-/**
- * The value of the accepting end's pings. Versions before 0.5.0 send 0, and would read `quiet` as `heartbeats`. Versions
- * 0.5.0 and 0.6.0 send `supportsQuiet`, and read `supportsBackground` as that.
- */
-const ANSWER_VALUE = { supportsQuiet: 1, challenge: 2, supportsBackground: 3 } as const;
+/** The value of the accepting end's pings. A 0.7.0 node uses neither quiet period until it has received `alive`. */
+const ANSWER_VALUE = { challenge: 2, alive: 3 } as const;
 
 /** The time at which a node last sent data on any Link that this thread has accepted. */
 export interface NodeActivity {
@@ -82,8 +78,8 @@ export class LinkKeepalive {
   #isQuiet = false;
   /** The announced period of a quiet Link. */
   #quietMs = QUIET_PING_MS;
-  #peerSupportsQuiet = false;
-  #peerSupportsBackground = false;
+  /** A Link becomes quiet only after the accepting end's first ping. */
+  #isAnswered = false;
   /** Since when this end has been waiting for data. Undefined while a quiet Link expects none. */
   #awaitedMs: number | undefined;
   /** The arrival of the first data since this end last sent any. */
@@ -110,9 +106,8 @@ export class LinkKeepalive {
   announceNeed(): void {
     const { needsHeartbeats, isQuiet, isBackground } = this.#options;
     if (needsHeartbeats === undefined) return;
-    const canBeQuiet = this.#peerSupportsQuiet && isQuiet?.() === true;
-    const canWait = this.#peerSupportsBackground && isBackground?.() === true;
-    const quietValue = canWait ? PING_VALUE.background : PING_VALUE.quiet;
+    const canBeQuiet = this.#isAnswered && isQuiet?.() === true;
+    const quietValue = isBackground?.() === true ? PING_VALUE.background : PING_VALUE.quiet;
     const idleValue = canBeQuiet ? quietValue : PING_VALUE.pingsOnly;
     const value = needsHeartbeats() ? PING_VALUE.heartbeats : idleValue;
     if (value === this.#value) return;
@@ -124,7 +119,7 @@ export class LinkKeepalive {
   /** Call on the accepting end after the greeting. Heartbeats run until the peer declines them. */
   startHeartbeats(): void {
     this.#isAccepted = true;
-    this.#value = ANSWER_VALUE.supportsBackground;
+    this.#value = ANSWER_VALUE.alive;
     this.onPing(PING_VALUE.heartbeats);
     this.#options.ping(this.#value);
   }
@@ -168,8 +163,7 @@ export class LinkKeepalive {
 
   onPing(value: number): void {
     if (!this.#isAccepted) {
-      this.#peerSupportsQuiet = value >= ANSWER_VALUE.supportsQuiet;
-      this.#peerSupportsBackground ||= value >= ANSWER_VALUE.supportsBackground;
+      this.#isAnswered = true;
       if (value === ANSWER_VALUE.challenge) this.#options.ping(this.#value);
       return;
     }

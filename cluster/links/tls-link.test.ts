@@ -252,33 +252,6 @@ describe('a quiet TLS Link', () => {
     clock.advanceSync(43_000);
     assert.deepEqual(closed, [quiet, background]);
   });
-
-  for (const { version, answers, pings } of [
-    { version: '0.4.0', answers: [0], pings: [1] },
-    { version: '0.6.0', answers: [1, 2], pings: [1, 2] },
-  ])
-    it(`requests only the periods that ${version} supports`, () => {
-      const clock = new VirtualTime();
-      const values = new Set<number>();
-      const keepalive = new LinkKeepalive({
-        clock,
-        timers: clock,
-        needsHeartbeats: () => false,
-        isQuiet: () => true,
-        isBackground: () => true,
-        isConnecting: () => false,
-        isReading: () => true,
-        ping: (value) => values.add(value),
-        onTimeout: () => assert.fail(),
-      });
-      keepalive.announceNeed();
-      clock.every(1000, () => {
-        keepalive.onReceived(1);
-        for (const value of answers) keepalive.onPing(value);
-      });
-      clock.advanceSync(30_000);
-      assert.deepEqual([...values], pings);
-    });
 });
 
 describe('a TLS Link', () => {

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createServer } from 'node:tls';
 import { MessageChannel } from 'node:worker_threads';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
@@ -16,7 +15,6 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
-import { JOIN_PROTOCOL } from './join-protocol.ts';
 import { createNodeCertificates } from './node-certificates.ts';
 import { NodeLinks } from './node-links.ts';
 import { StoreDialer } from './store-dialer.ts';
@@ -209,16 +207,5 @@ describe('a tunnel through another node', () => {
     const { relay, probe, ports } = await createFixture();
     relay.setMembers(new Map([CALLER, RELAY].map((node) => [node, `127.0.0.1:${ports[node]}`])));
     assert.equal(await probe(TARGET), false);
-  });
-
-  it('fails at a relay that runs an older version, before that node sees a connection', async () => {
-    const { relay, probe, certificates, ports } = await createFixture();
-    relay.stop();
-    let connections = 0;
-    const ALPNProtocols = [LINK_PROTOCOL, 'h2', JOIN_PROTOCOL];
-    const older = createServer({ ...certificates, ALPNProtocols }, () => connections++);
-    cleanups.push(() => older.close());
-    await once(older.listen(ports[RELAY], '127.0.0.1'), 'listening');
-    assert.deepEqual([await probe(TARGET), connections], [false, 0]);
   });
 });

@@ -9,7 +9,7 @@ import { duplexPair } from 'node:stream';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 
-/** The ALPN name of this protocol. Older nodes do not offer it, so their handshake fails. */
+/** The ALPN name of this protocol. */
 export const TUNNEL_PROTOCOL = 'parley-tunnel/1';
 
 const TUNNELS_MAX = 1024;

@@ -116,9 +116,15 @@ describe('a node without data', () => {
   });
 
   it('uses the file format that the previous version can read, as long as any node has it', async () => {
-    const [finished, held] = ['{"level":7,"epoch":5}', '{"epoch":5}'];
+    const [finished, held] = ['{"level":13,"epoch":5}', '{"level":12,"epoch":5}'];
     await find(4, [[finished, held].map((clusterFile) => ({ clusterFile, isFounding: false }))]);
     assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), held);
+  });
+
+  it('prefers a file that records the level of the shards', async () => {
+    const files = ['{"level":11,"epoch":5}', '{"level":12,"shardLevel":12,"epoch":5}'];
+    await find(4, [files.map((clusterFile) => ({ clusterFile, isFounding: false }))]);
+    assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), files[1]);
   });
 
   describe('with PARLEY_LOG_URL', () => {

@@ -139,7 +139,6 @@ export class ClusterLinks {
   async setCluster(cluster: Cluster): Promise<void> {
     const { config, membership } = this.#options;
     membership.setEpoch(cluster.epoch, cluster.isRecovered);
-    membership.assertNodeIdsFit(cluster.level);
     if (hasRole(config, 'broker'))
       assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
     await this.updateIntroduction();

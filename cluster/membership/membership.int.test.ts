@@ -59,31 +59,6 @@ describe('a node’s view of the cluster members', () => {
     assert.deepEqual(restarted.nodes, [1, 2, 3]);
   });
 
-  it('admits the first ID above 255 only when every member, including each gateway, is upgraded', async () => {
-    const map = apply(first, ADD);
-    let gatewayLevel: number | undefined;
-    const membership = start(
-      {},
-      {
-        store: () => ({ changeClusterMap: async (change) => apply(map, change) }),
-        getFeatureLevel: async (node) => (node === 4 ? (gatewayLevel ?? assert.fail()) : 10),
-      },
-    );
-    membership.accept(map);
-    const wide = { kind: 'add', id: 256, address: 'e:1', role: 'broker' } as const;
-    await assert.rejects(membership.change(wide), /node 4 is unreachable/);
-    gatewayLevel = 9;
-    await assert.rejects(
-      membership.change(wide),
-      /node 4 has not finished .*PARLEY_UPGRADE=finish/,
-    );
-    membership.assertNodeIdsFit(9);
-    gatewayLevel = 10;
-    await membership.change(wide);
-    membership.assertNodeIdsFit(10);
-    assert.throws(() => membership.assertNodeIdsFit(9), /node ID 256 .* on hold/);
-  });
-
   it('does not start empty with a list that would found a second cluster', () => {
     const alone = { clusterNodes: ['1=a:1'] };
     start(alone).accept(first);

@@ -3,13 +3,11 @@
  * configured node lists until a map exists. It also keeps the node's own entry in the map up to date.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import {
   findMember,
   getBrokers,
   isNewerMap,
   isWideMap,
-  notWideError,
   type ClusterMap,
   type ClusterMember,
   type ListedNode,
@@ -40,7 +38,6 @@ export interface MembershipOptions {
   readonly store: () => { changeClusterMap(change: MapChange): Promise<ClusterMap> } | undefined;
   /** Returns a broker's encoded map, after it has applied the change if there is one. */
   readonly callBroker: (node: number, change?: MapChange) => Promise<Uint8Array>;
-  readonly getFeatureLevel: (node: number) => Promise<number>;
   readonly onChange: () => void;
   readonly onRemoved: () => void;
 }
@@ -66,7 +63,7 @@ export class Membership {
     this.#list = getConfiguredList(options.config);
   }
 
-  /** Undefined on a standalone server, and until all brokers support the map. */
+  /** Undefined on a standalone server, and until the first shard has committed a map. */
   get map(): ClusterMap | undefined {
     return this.#map;
   }
@@ -140,7 +137,7 @@ export class Membership {
     this.#map = readCachedMap(dataDir);
     if (this.#map === undefined) assertListIsUsable(this.#options.config);
     if (nodeAddress === '') return;
-    // The Helm chart of 0.2.0 listed every pod, so the seeds alone would shrink an upgraded cluster.
+    // Data from 0.2.0 has no map, and its Helm chart listed every pod. The seeds alone would shrink that cluster.
     const { nodes } = this.#list;
     const earlier = readNodeList(dataDir)
       .filter(([id]) => nodes.every((node) => node.id !== id))
@@ -155,13 +152,6 @@ export class Membership {
     if (this.#map === undefined || this.#map.epoch === epoch) return;
     this.#map = undefined;
     this.#options.onChange();
-  }
-
-  /** Throws if this node's settings use a node ID that its feature level does not allow. */
-  assertNodeIdsFit(level: number): void {
-    const wide = this.nodes.find((id) => id > BYTE_NODE_ID_MAX);
-    if (wide !== undefined && level < FEATURE_LEVEL.wideClusters)
-      throw notWideError(`this node cannot use node ID ${wide} while its upgrade is on hold`);
   }
 
   /** Resolves once this node may start its store. A node that is in neither its list nor the map first adds itself. */
@@ -229,23 +219,7 @@ export class Membership {
   async change(change: MapChange): Promise<void> {
     const store = this.#options.store();
     if (store === undefined) return this.#changeRemotely(change);
-    if (change.kind === 'add' && change.id > BYTE_NODE_ID_MAX) await this.#assertAllReadWideMaps();
     this.accept(await store.changeClusterMap(change));
-  }
-
-  /** A member that cannot read the map would lose its Links. */
-  async #assertAllReadWideMaps(): Promise<void> {
-    if (this.#map === undefined) throw notWideError('this cluster has no cluster map yet');
-    if (isWideMap(this.#map)) return;
-    const checks = this.#map.members.map(({ id }) =>
-      this.#options.getFeatureLevel(id).then(
-        (level) =>
-          level >= FEATURE_LEVEL.wideClusters ? [] : [`node ${id} has not finished its upgrade`],
-        () => [`node ${id} is unreachable`],
-      ),
-    );
-    const [cause] = (await Promise.all(checks)).flat();
-    if (cause !== undefined) throw notWideError(cause);
   }
 
   async #changeRemotely(change: MapChange): Promise<void> {
@@ -298,7 +272,7 @@ export class Membership {
   }
 
   async #fetchMap(brokers = this.#otherBrokers): Promise<void> {
-    // Ignore brokers that are down, have no map, or run the previous version.
+    // Ignore brokers that are down or have no map.
     await Promise.allSettled(
       brokers.map(async (node) =>
         this.accept(decodeClusterMap(await this.#options.callBroker(node))),

@@ -32,7 +32,6 @@ import { getBrokers, type ClusterMap } from '../../broker/placement/cluster-map.
 import { chooseEpoch } from './recovery-epoch.ts';
 import { readCachedMap, writeCachedMap } from '../../platform/data-directory/map-cache.ts';
 import { getConfiguredList } from '../../platform/config/node-lists.ts';
-import { hasRun } from '../links/known-runs.ts';
 import { PgEpochs } from './pg-epochs.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
@@ -108,16 +107,14 @@ export async function recoverNode(
     const old = readCluster(dataDir, wrap);
     const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
     const cached = readCachedMap(dataDir);
-    // Scripts for 0.3.0 restore every node and then recover them together. Each of them has all shards, in an epoch of its own.
-    const isJustRestored = survivors.length > 0 && old.isRecovered && !hasRun(dataDir);
-    const map = isBegun || isJustRestored || cached?.epoch === old.epoch ? cached : undefined;
+    const map = isBegun || cached?.epoch === old.epoch ? cached : undefined;
     const shards = Math.max(old.shards, map?.placement.length ?? 0);
     const beginners = assignShards(config, { ...old, shards, survivors, assign, map });
     const assignment = {
       storage: createStorage(config, keyFile, log),
       beginners,
       initialShards: old.initialShards ?? old.shards,
-      assigned: [...(isJustRestored ? beginners : assign).keys()],
+      assigned: [...assign.keys()],
       // Each node holds one replica of a shard, and the replica ID is the node's number.
       replica: config.nodeId as ReplicaId,
       skipsMissing,
@@ -126,8 +123,7 @@ export async function recoverNode(
     if (survivors.length > 0 && given === undefined) await checkAssignment(assignment);
     const epoch = chooseEpoch({
       ...{ old: old.epoch, given, isBegun },
-      // Another node's restore may have taken the current second.
-      nowMs: REAL_CLOCK.nowMs() + (isJustRestored ? 1000 : 0),
+      nowMs: REAL_CLOCK.nowMs(),
       ...{ isShared: survivors.length > 0, beginners, mapVersion: map?.version },
     });
     const firstMap = buildMap?.(epoch, shards);

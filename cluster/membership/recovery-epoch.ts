@@ -46,7 +46,7 @@ export function chooseEpoch(options: EpochOptions): number {
   const checksum = computeChecksum(beginners);
   const givenChecksum = given?.slice(EPOCH_DIGITS) ?? '';
   const source = mapVersion === undefined ? 'no cluster map' : `cluster map version ${mapVersion}`;
-  // Version 0.2.0 proposes the epoch alone. It has no cluster map, so nodes with a map must not accept that value.
+  // An epoch without its checksum would skip the comparison of the survivors' maps.
   const lacksChecksum = givenChecksum === '' && isShared && mapVersion !== undefined;
   if (!isUsable || lacksChecksum) {
     const proposed = String(isUsable ? epoch : fresh).padStart(EPOCH_DIGITS, '0');

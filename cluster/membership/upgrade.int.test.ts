@@ -3,18 +3,20 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { findUpgradeProblems } from '../../admin/problems.ts';
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN } from '../../broker/conversation/features.ts';
+import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import {
   saveFeatureLevel,
+  saveShardLevel,
   openCluster,
   readCluster,
   startNewEpoch,
 } from '../../platform/data-directory/cluster.ts';
 import type { SecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { createLogger } from '../../server/monitoring/log.ts';
+import { defaultConfig } from '../../server/testing/default-config.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
-import { withLevel } from './upgrade.ts';
+import { assertCanHold, withLevel } from './upgrade.ts';
 
 const ID = '00'.repeat(16);
 const BEFORE = `{"version":1,"clusterId":"${ID}","epoch":5,"shards":2,"sealed":"AQI="}\n`;
@@ -32,15 +34,17 @@ describe('the feature level of a data directory', () => {
   const file = (): string => readFileSync(join(dataDir, 'cluster.json'), 'utf8');
 
   function start(upgrade: 'finish' | 'hold'): number {
+    assertCanHold(defaultConfig({ dataDir, upgrade }), wrap);
     const parts = { dataDir, isNew: true, shards: 2, wrap, clock: REAL_CLOCK, random: REAL_RANDOM };
     const cluster = withLevel(openCluster(parts), upgrade, createLogger('silent', 'test'));
     saveFeatureLevel(dataDir, cluster, wrap);
     return cluster.level;
   }
 
-  it('stays the same while the upgrade is held, increases when it is finished, and never decreases', () => {
+  it('cannot be held below the minimum, increases when the upgrade is finished, and never decreases', () => {
     put(BEFORE);
-    assert.deepEqual([start('hold'), file()], [1, BEFORE]);
+    assert.throws(() => start('hold'), /cannot be held.*without PARLEY_UPGRADE=hold/);
+    assert.equal(file(), BEFORE);
     assert.deepEqual([start('finish'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
     assert.deepEqual([start('hold'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
   });
@@ -58,14 +62,27 @@ describe('the feature level of a data directory', () => {
     assert.equal(encryptionDefault(), 'off');
   });
 
-  it('is reported by the doctor for as long as the upgrade is held', () => {
-    put(BEFORE);
-    assert.match(findUpgradeProblems(start('hold'))[0]?.what ?? '', /has an upgrade on hold/);
-    assert.deepEqual(findUpgradeProblems(start('finish')), []);
-  });
-
   it('has no upgrade to hold in a new directory', () => {
     assert.equal(start('hold'), FEATURE_LEVEL_MAX);
+  });
+
+  it('is the minimum on a held gateway, whose copy of a broker’s file may be out of date', () => {
+    put(BEFORE);
+    assertCanHold(defaultConfig({ dataDir, upgrade: 'hold', roles: ['gateway'] }), wrap);
+    assert.equal(
+      withLevel(readCluster(dataDir, wrap), 'hold', NOOP_LOGGER).level,
+      FEATURE_LEVEL_MIN,
+    );
+  });
+
+  it('keeps the level of the shards through a recovery', async () => {
+    start('finish');
+    assert.equal(readCluster(dataDir, wrap).shardLevel, undefined);
+    saveShardLevel(dataDir, FEATURE_LEVEL_MIN, wrap);
+    await startNewEpoch({ dataDir, cluster: readCluster(dataDir, wrap), wrap }, async (begins) =>
+      begins(),
+    );
+    assert.equal(readCluster(dataDir, wrap).shardLevel, FEATURE_LEVEL_MIN);
   });
 
   it('is not raised by a recovery', async () => {

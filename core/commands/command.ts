@@ -477,7 +477,7 @@ type SplitCommand = CommandOf<'split'> & { readonly shards: number };
 
 export const QUARANTINE_ACTION = { decide: 1, retry: 2, discard: 3 } as const;
 
-/** Quarantines `key`, or retries or discards its first kept command. Requires feature level `quarantine`. */
+/** Quarantines `key`, or retries or discards its first kept command. */
 export interface QuarantineCommand extends CommandOf<'quarantine'> {
   readonly action: number;
   /** The entry that threw. */

@@ -19,7 +19,7 @@ interface DependencyWatchOptions {
   /** Uses every dependency once. Returns true if they work and this node is ready. */
   readonly probe: () => Promise<boolean>;
   readonly listPeers: () => readonly number[];
-  /** Calls `canServe` on a peer. Rejects if that node is unreachable, serves no users or runs an older version. */
+  /** Calls `canServe` on a peer. Rejects if that node is unreachable or serves no users. */
   readonly queryPeer: (node: number) => Promise<boolean>;
   readonly onChange: (status: DependencyStatus) => Promise<void>;
   readonly timers: Timers;

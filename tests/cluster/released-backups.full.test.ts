@@ -22,22 +22,12 @@ describe('per-node backups of version 0.3.0', function () {
     }
   }
 
-  async function recoverTogether(): Promise<void> {
-    const recover = ['recover', '--force', '--survivors', NODES.join()];
-    const { output } = await cluster.attempt(1, recover);
-    const epoch = /add --epoch (\d+)/.exec(output)?.[1] ?? assert.fail(output);
-    for (const id of NODES) await cluster.run(id, [...recover, '--epoch', epoch]);
-    await cluster.start(NODES);
-  }
-
   before(async () => {
     await cluster.prepare();
     createNodes(await extractRelease('e89b1c86'));
     await cluster.start(NODES);
     await cluster.signUp(1);
     await cluster.send(1, 'early');
-    for (const id of NODES)
-      await cluster.run(id, ['backup', 'to', join(cluster.root, `disk-${id}`)]);
     await cluster.node(4).stop();
     await cluster.send(1, 'late');
     // The newest backup, from the stopped node, has the oldest data.
@@ -56,21 +46,5 @@ describe('per-node backups of version 0.3.0', function () {
     await cluster.run(1, ['restore', place]);
     await cluster.start([1]);
     await cluster.assertTexts(1, ['early', 'late']);
-  });
-
-  it('can be restored on every node and recovered together', async () => {
-    await cluster.loseEverything();
-    createNodes();
-    for (const id of NODES) await cluster.run(id, ['restore', place]);
-    await recoverTogether();
-    await cluster.assertTexts(1, ['early', 'late']);
-  });
-
-  it('can be recovered together if each node sees only its own', async () => {
-    await cluster.loseEverything();
-    createNodes();
-    for (const id of NODES) await cluster.run(id, ['restore', join(cluster.root, `disk-${id}`)]);
-    await recoverTogether();
-    await cluster.assertTexts(1, ['early']);
   });
 });

@@ -2,7 +2,6 @@
 /** First connects, lists and presence in a large cluster, where they reach only the user's shards. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { REJECTIONS } from '../../broker/runtime/commands/rejections.ts';
 import { directConversationRaw, encodeUuid, getSlot, type ReplicaId } from '../../core/ids.ts';
 import type { Slab } from '../../core/wire/record.ts';
@@ -30,7 +29,7 @@ class Fixture {
   /** While true, Ann's shard serves reads but rejects the couriers' deliveries. */
   rejectsDeliveries = false;
 
-  constructor(featureLevel: number = FEATURE_LEVEL.heldCommits) {
+  constructor() {
     const swarm = withScopedRoutes(
       createCaseSwarm({ seed: TEST_SEED, nodes: 7, shards: SHARDS, trace: undefined }),
     );
@@ -38,11 +37,10 @@ class Fixture {
       countSlab(this.cost, slab);
       return slab.buffer.slice(0, slab.used);
     };
-    const settings = { ...swarm.node.settings, featureLevel };
     this.world = new Simulation({
       ...swarm,
       users: 0,
-      node: { ...swarm.node, settings, copySlab },
+      node: { ...swarm.node, copySlab },
     });
     const { placement } = this.world.cluster;
     const isFar = (node: ReplicaId): boolean =>
@@ -188,13 +186,12 @@ describe('a list in a large cluster', () => {
     assert.deepEqual([f.cost.byKind['Link.Directory'], f.cost.byKind['delivered']], [4, undefined]);
   });
 
-  for (const [when, featureLevel, movesLeader] of [
-    ['the delivery is slow', FEATURE_LEVEL.heldCommits, false],
-    ['the leader changes before the delivery', FEATURE_LEVEL.heldCommits, true],
-    ['the cluster still has older stores', FEATURE_LEVEL.heldCommits - 1, false],
+  for (const [when, movesLeader] of [
+    ['the delivery is slow', false],
+    ['the leader changes before the delivery', true],
   ] as const)
     it(`includes the caller's own join if ${when}`, async () => {
-      const f = await new Fixture(featureLevel).start();
+      const f = await new Fixture().start();
       await f.connect('list');
       f.delayDeliveries(2500);
       f.send(f.ann);

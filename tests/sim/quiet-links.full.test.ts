@@ -110,7 +110,7 @@ describe('quiet Links', () => {
     void store.changeClusterMap({ kind: 'replicas', replicas: 3 });
     const { clusterMap, mapRequest } = await advance(200);
     assert.deepEqual([mapRequest, clusterMap], [5, 5 + 5]);
-    // An older gateway announces nothing, and receives the whole map.
+    // A gateway that announces nothing receives the whole map.
     const getMembers = (): readonly number[] => cluster.wanted;
     cluster.network.dial({ scope: sixth.scope, node: sixth, role: 'gateway', getMembers }, 6);
     assert.equal((await advance(1500))['clusterMap'], 1);

@@ -7,16 +7,7 @@ import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
 import { encodeMapCommand } from '../../broker/runtime/peers/map-replica.ts';
 import { rebalance } from '../../broker/placement/rebalance.ts';
 import { encodeId, encodeUuid, groupConversationRaw } from '../../core/ids.ts';
-import { ROUTES_FEATURE } from '../../core/wire/record-flags.ts';
-import {
-  extraAt,
-  forEachRecord,
-  kindAt,
-  RECORD,
-  SLAB_BYTES,
-  SlabWriter,
-  type Slab,
-} from '../../core/wire/record.ts';
+import { SLAB_BYTES, SlabWriter, type Slab } from '../../core/wire/record.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';
@@ -39,8 +30,6 @@ interface ScaleOptions {
   readonly messagesPerNode: number;
   readonly sendSeconds?: number;
   readonly deferredRecordsNodesMin?: number;
-  /** The gateways and stores of these first nodes lack ROUTES_FEATURE.presenceStates, like those of 0.6.0. */
-  readonly olderNodes?: number;
   /** Whether to end with a map change and a drain. */
   readonly changesCluster?: boolean;
   readonly seed: number;
@@ -142,26 +131,6 @@ class ScaleWorld {
     const connection = { ...swarm.node.connection, deferredRecordsNodesMin };
     const node = { ...swarm.node, limits, connection, copySlab };
     this.#world = new Simulation({ ...swarm, users: 0, node });
-    if (options.olderNodes !== undefined) this.#hidePresenceStates(options.olderNodes);
-  }
-
-  /** An older gateway does not announce the feature, and an older store ignores it. */
-  #hidePresenceStates(olderNodes: number): void {
-    const { network } = this.#world.cluster;
-    const dial = network.dial.bind(network);
-    network.dial = (caller, replica) => {
-      const link = dial(caller, replica);
-      if (Math.min(caller.node.replica, replica) > olderNodes) return link;
-      const send = link.send.bind(link);
-      link.send = (slab) => {
-        forEachRecord(slab, (at) => {
-          if (kindAt(slab, at) === RECORD.routes)
-            slab.view.setUint32(at + 20, extraAt(slab, at) & ~ROUTES_FEATURE.presenceStates, true);
-        });
-        send(slab);
-      };
-      return link;
-    };
   }
 
   run(): Promise<ScaleResult> {

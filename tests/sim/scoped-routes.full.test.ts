@@ -176,15 +176,14 @@ describe('a disconnect in a large cluster', () => {
   };
 
   // The simulation rejects if a message or an offline notice misses a recipient.
-  for (const olderNodes of [0, 6])
-    it(`reaches every watcher if ${olderNodes} of 17 nodes send or accept only empty notices`, async () => {
-      const { presence, offlineNotices } = await simulateScale({ ...workload, olderNodes });
-      const { 'Link.Presence': queries = 0, presenceChanged: notices = 0 } = presence.byKind;
-      process.stdout.write(`NOTE ${olderNodes} older nodes: ${formatCost(presence)}\n`);
-      assert.ok(offlineNotices > 0 && notices > 2);
-      // One query reports the user. An empty notice causes another.
-      assert.equal(queries > 1.5, olderNodes > 0, `${queries} queries`);
-      const { unroutes = 0 } = presence.byKind;
-      assert.ok(unroutes > 4 && presence.slabs < presence.records - unroutes / 2);
-    });
+  it('reaches every watcher without further queries', async () => {
+    const { presence, offlineNotices } = await simulateScale(workload);
+    const { 'Link.Presence': queries = 0, presenceChanged: notices = 0 } = presence.byKind;
+    process.stdout.write(`NOTE presence: ${formatCost(presence)}\n`);
+    assert.ok(offlineNotices > 0 && notices > 2);
+    // One query reports the user. An empty notice causes another.
+    assert.ok(queries <= 1.5, `${queries} queries`);
+    const { unroutes = 0 } = presence.byKind;
+    assert.ok(unroutes > 4 && presence.slabs < presence.records - unroutes / 2);
+  });
 });

@@ -8,7 +8,6 @@ import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { encodeId, getSlot } from '../../../core/ids.ts';
 import { syncConversation } from '../../service/sync-reads.ts';
 import { BODY_KIND, ROW_FIXED_BYTES, RowView } from '../../../core/commands/row.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { buildMarkCommand, buildSendCommand, testId } from '../../conversation/test-kit.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import { findAttachedRow } from '../commands/attached-rows.ts';
@@ -171,16 +170,6 @@ describe('moving history to the archive', () => {
       await fixture.runPasses();
       assert.equal(listStubs(fixture.node).length, 2);
     });
-
-  it('waits while a replica runs a version that cannot read stubs', async () => {
-    const fixture = await new ArchiveFixture().fill();
-    for (const { machine } of fixture.node.store.units) {
-      const value = { ...machine.settings, featureLevel: FEATURE_LEVEL.kept };
-      Object.defineProperty(machine, 'settings', { value });
-    }
-    await fixture.runPasses();
-    assert.equal(fixture.archive.records.size, 0);
-  });
 
   for (const mode of ['archive', 'recall'] as const)
     for (const event of ['power failure', 'flushed delete'])

@@ -12,7 +12,6 @@ import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import { decodeBlock } from '../../../storage-engine/block.ts';
 import type { HistoryArchive, StateEntry } from '../../../storage-engine/contract.ts';
 import { blockRange, keyAfter, readBlockKey, type KeyRange } from '../../../storage-engine/keys.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { Residency } from '../commands/residency.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
@@ -138,9 +137,7 @@ export class Archiver {
     const mover = new SegmentMover(this.#deps, unit);
     const partition = { shard: unit.shard.shard, shards: units.length };
     for await (const entry of scanFirstBlocks(state, partition, Infinity)) {
-      // Older versions cannot read stubs, and could receive them in a state transfer or after a rollback.
-      const isSupported = unit.machine.settings.featureLevel >= FEATURE_LEVEL.hardening;
-      if (this.#timer === undefined || unit.shard.isStopped || !isSupported) {
+      if (this.#timer === undefined || unit.shard.isStopped) {
         this.#isComplete = false;
         return;
       }

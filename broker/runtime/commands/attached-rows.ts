@@ -1,7 +1,6 @@
 /**
  * With a history archive, a log entry carries the rows that its command changes, so that replicas can apply it without
  * the archive. The rows follow the command, without their bodies, and the entry ends with the command's u32 length.
- * Requires feature level `hardening`.
  */
 import { ByteWriter, u32At } from '../../../core/bytes.ts';
 import { COMMAND_OFFSET } from '../../../core/commands/command.ts';

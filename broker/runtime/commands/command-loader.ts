@@ -25,7 +25,6 @@ import type { Overlays } from '../rows/overlays.ts';
 import type { QueuedCommand } from './lanes.ts';
 import type { Residency } from './residency.ts';
 import { THREAD_INDEX_SEQUENCE } from '../../conversation/thread-index.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { ArchiveError, ignoreArchiveError } from '../archive/archive-error.ts';
 import { attachRows, detachRows, findAttachedRow } from './attached-rows.ts';
 
@@ -201,9 +200,7 @@ export class CommandLoader {
 
   /** Replicas archive independently, so the entry carries its targets even if this replica still stores them. */
   #tryAttachTargets(command: Uint8Array): Uint8Array | undefined {
-    const { machine } = this.#deps;
-    if (machine.settings.featureLevel < FEATURE_LEVEL.hardening) return command;
-    const rows = machine.listTargetRows(command);
+    const rows = this.#deps.machine.listTargetRows(command);
     return rows && attachRows(command, rows);
   }
 

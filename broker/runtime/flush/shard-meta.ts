@@ -129,10 +129,7 @@ export interface ReplacedMeta {
   readonly index: number;
   /** The stores that may have a copy of the state. */
   readonly members: readonly ReplicaId[];
-  /**
-   * Set while the staged state is being copied into place. Older versions ignore these trailing bytes and fetch the
-   * state again. They overwrite this value when they do, so a later upgrade never installs outdated parts.
-   */
+  /** Set while the staged state is being copied into place. A value that 0.2.0 stored never has it. */
   readonly staged?: StagedMeta;
 }
 

@@ -78,8 +78,6 @@ export class Courier implements SimpleResponder {
   #isComplete = false;
   #scanWaiters: (() => void)[] = [];
   #publishTimer: Timer | undefined;
-  /** True once the log has contained a cursor entry, which proves that all replicas can read this entry type. */
-  isPublished = false;
 
   constructor(options: CourierOptions) {
     this.#options = options;
@@ -219,7 +217,6 @@ export class Courier implements SimpleResponder {
 
   /** Applies the log entry at `index`, which records the progress of the leader's courier. */
   applyCursors(cursors: readonly number[], index: number): void {
-    this.isPublished = true;
     if (index <= this.#epochStart) return;
     const resized = resizeCursors(cursors, this.#cursors.length);
     resized.forEach((cursor, destination) => this.#advanceCursor(destination, cursor));

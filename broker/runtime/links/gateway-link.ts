@@ -89,7 +89,6 @@ export class GatewayLink implements Outlet, Responder {
   readonly planned: number[] = [];
   takesArrivals = false;
   takesMemberships = false;
-  takesRelays = false;
   hasScopedRoutes = false;
   readonly feed: Feed;
   readonly #options: GatewayLinkOptions;
@@ -97,13 +96,12 @@ export class GatewayLink implements Outlet, Responder {
   #isCatchUpScheduled = false;
   #queries = 0;
   #takesNotices = false;
-  #takesPresenceStates = false;
   /** The shard count in each shard's latest `joinsConfirmed` record of this term. */
   readonly #confirmedJoins = new Map<number, number>();
   readonly #notifyPresence: PresenceNotifier = (change) => {
     const kind = RECORD.presenceChanged;
     // A full Link gets one empty notice, so that changes do not accumulate in its queue.
-    const isCarried = change !== undefined && this.#takesPresenceStates && this.isWritable;
+    const isCarried = change !== undefined && this.isWritable;
     if (isCarried) this.out.write({ kind, position: change.since }, change.answer);
     else if (!this.#isClosed) this.out.begin({ kind }, 0);
     return isCarried;
@@ -246,8 +244,6 @@ export class GatewayLink implements Outlet, Responder {
         if (flagsAt(slab, at) === ROUTES_FLAG.mapVersions) return this.#options.onMapVersions?.();
         if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
           this.out.setDeferral(countAt(slab, at) === 1 ? this.#options.timers : undefined);
-        if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
-        this.#takesPresenceStates ||= (extraAt(slab, at) & ROUTES_FEATURE.presenceStates) !== 0;
         if (!this.#takesNotices && (extraAt(slab, at) & ROUTES_FEATURE.notices) !== 0) {
           this.#takesNotices = true;
           this.#onBehind();
@@ -281,7 +277,7 @@ export class GatewayLink implements Outlet, Responder {
     const request = requestAt(slab, at);
     const number = extraAt(slab, at);
     const shard = shardAt(slab, at);
-    // Marker updates do not use rounds, and neither do commands from older gateways.
+    // Marker updates do not use rounds.
     if (number === 0) return this.#options.onCommand(payloadAt(slab, at), this, request);
     let round = this.#rounds[shard];
     if (round?.number !== number) this.#rounds[shard] = round = new CommandRound(number, this);

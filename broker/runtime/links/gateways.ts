@@ -5,7 +5,6 @@ import { prependNodeIds } from '../../../core/wire/node-ids.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import { RELAY_QUERY } from '../../../core/wire/query.ts';
 import { RECORD, type RecordHeader } from '../../../core/wire/record.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';
 import { Routes } from '../../fanout/routes.ts';
@@ -269,7 +268,6 @@ export class Gateways {
     for (const number of this.#isQuiet ? this.#listLedShards() : []) {
       const unit = this.#store?.units[number];
       if (unit?.shard.isServing !== true || unit.modulus !== shards) continue;
-      if (unit.machine.settings.featureLevel < FEATURE_LEVEL.heldCommits) continue;
       if (unit.heldCommits.confirm(unit.shard.applied, shards)) confirmed.set(number, shards);
     }
     if ([...confirmed.keys()].some((shard) => this.#confirmedJoins.get(shard) !== shards))

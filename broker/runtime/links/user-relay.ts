@@ -1,11 +1,10 @@
 /**
  * Forwards hints and device lookups to the gateways that hold the users' routes. Nothing is logged. If the routes may be
- * incomplete or lead to an older gateway, the request is rejected before anything is forwarded, and its sender calls
+ * incomplete, the request is rejected before anything is forwarded, and its sender calls
  * every node instead.
  */
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import { ID_BYTES, splitRawIds } from '../../../core/ids.ts';
 import { decodeConnections, encodeConnections } from '../../../core/wire/live-connection.ts';
 import { RECORD } from '../../../core/wire/record.ts';
@@ -33,7 +32,6 @@ interface Lookup {
 export const ROUTES_SETTLE_MS = 2500;
 /** Includes the deferral of the query and of the report. */
 export const REPORT_MS_MAX = 750;
-const OLD_GATEWAY = new ParleyError('PROTOCOL_UNSUPPORTED', 'a gateway runs an older version');
 
 export class UserRelay {
   readonly #options: UserRelayOptions;
@@ -107,10 +105,6 @@ export class UserRelay {
     const gateways = new Map<Outlet, Uint8Array[]>();
     for (const user of users)
       for (const { outlet } of routes.get(user) ?? []) {
-        if (outlet.takesRelays !== true) {
-          reply.error(OLD_GATEWAY);
-          return undefined;
-        }
         if (outlet.hasQueueRoom === false) continue;
         const served = gateways.get(outlet) ?? [];
         served.push(user);

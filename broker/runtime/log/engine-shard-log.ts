@@ -150,7 +150,7 @@ export class EngineShardLog extends RaftShardLog {
 
   override step(message: Message): void {
     if (isEngineTerm(message.term)) {
-      // Only older versions without engine support request votes during an engine term.
+      // The engine decides the leader of an engine term, so votes do not count.
       if (message.kind === 'vote' || message.kind === 'pre-vote') return;
       if (message.kind === 'timeout-now' && message.term === this.raft.term)
         this.#engineReplica?.becomeSuccessor();

@@ -95,7 +95,7 @@ export class Announcements {
     return report.progress === packProgress(version, true) ? 'settled' : 'moving';
   }
 
-  /** Returns the broker that the shard is moving away from. Older leaders do not report it. */
+  /** Returns the broker that the shard is moving away from. */
   getSource(shard: number): ReplicaId | undefined {
     return (this.#shards.get(shard)?.source || undefined) as ReplicaId | undefined;
   }

@@ -1,6 +1,6 @@
 /**
  * Chooses the peers that receive this store's clock and leaders in each second. The receiver decides: a peer receives
- * them until it declines them in its own announcement, which older versions never do. Stores therefore need not agree on
+ * them until it declines them in its own announcement. Stores therefore need not agree on
  * the map or on the size of the cluster. A peer that has declined still receives them in rotation.
  */
 import type { ReplicaId } from '../../../core/ids.ts';

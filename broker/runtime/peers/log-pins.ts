@@ -24,7 +24,7 @@ interface LogPin {
   progressMs: number;
 }
 
-/** A replica that makes no progress for this long loses its pin. Older versions restart their store within this time. */
+/** A replica that makes no progress for this long loses its pin. */
 const STALLED_MS = 60_000;
 
 export class LogPins {

@@ -73,7 +73,7 @@ function findListEdits(
 ): ClusterMap | undefined {
   if (cluster === undefined || getListChecksum(map.list) === checksum) return undefined;
   const edited = applyListEdits(map, cluster.list);
-  // A store cannot see the versions of gateway-only nodes, so the first node with a wide ID adds itself (membership.ts).
+  // The first node with a wide ID adds itself (membership.ts), as it must under a 0.7.0 leader.
   if (isWideMap(edited) && !isWideMap(map)) return undefined;
   const active = new Set(getActiveBrokers(edited));
   const staying = getBrokers(cluster.list.nodes).filter((node) => active.has(node));

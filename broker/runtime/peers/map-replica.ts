@@ -8,13 +8,10 @@ import { decodeCommand, encodeCommand } from '../../../core/commands/command-cod
 import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import {
   applyChange,
   getBrokers,
   isNewerMap,
-  isWideMap,
-  notWideError,
   type ClusterMap,
   type MapChange,
 } from '../../placement/cluster-map.ts';
@@ -86,13 +83,13 @@ export class MapReplica {
     return (this.#peers ??= this.#brokers.filter((node) => node !== this.#options.replica));
   }
 
-  /** Whether this store leads the first shard and all replicas of that shard can apply a map. */
+  /** Whether this store leads the first shard and that shard has its settings, which a map copies. */
   get canCommit(): boolean {
     const first = this.#deps.getFirstShard();
     return (
       this.#options.cluster !== undefined &&
       first?.shard.isServing === true &&
-      first.machine.settings.featureLevel >= FEATURE_LEVEL.hardening
+      first.machine.settings.epoch !== 0
     );
   }
 
@@ -124,15 +121,13 @@ export class MapReplica {
 
   /** Resolves with the first map that includes the change. */
   async change(change: MapChange): Promise<ClusterMap> {
-    const { clock, timers, settings, replica } = this.#options;
+    const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + CHANGE_MS;
     do {
       const map = this.#map;
       if (map === undefined) throw noMapError();
       // Commit even a change that has no effect here, because the local copy may be out of date.
       const next = { ...applyChange(map, change), version: map.version + 1 };
-      if (isWideMap(next) && settings.featureLevel < FEATURE_LEVEL.wideClusters)
-        throw notWideError(`node ${replica} has not finished its upgrade`);
       assertMapHasRoom(next, map);
       if (await new Promise<boolean>((done) => this.#submit(next, done))) {
         this.adopt(next);
@@ -163,7 +158,7 @@ export class MapReplica {
     const follows = next.version === (this.readStored()?.version ?? 0) + 1 && this.#isValid(next);
     if (first === undefined || !this.canCommit || this.#isProposing || !follows)
       return answered(false);
-    const command = this.#encodeIfAllowed(next, first);
+    const command = this.#encodeIfFits(next);
     if (command === undefined) return answered(false);
     this.#isProposing = true;
     const { peers } = this;
@@ -183,10 +178,8 @@ export class MapReplica {
     });
   }
 
-  /** Returns undefined if the first shard's replicas could not read or store the map. */
-  #encodeIfAllowed(next: ClusterMap, { machine }: ShardUnit): Uint8Array | undefined {
-    if (isWideMap(next) && machine.settings.featureLevel < FEATURE_LEVEL.wideClusters)
-      return undefined;
+  /** Returns undefined if the map does not fit into a log entry. */
+  #encodeIfFits(next: ClusterMap): Uint8Array | undefined {
     const command = encodeMapCommand(next);
     if (command.length <= COMMAND_BYTES_MAX) return command;
     if (this.#oversizedVersion !== next.version)
@@ -225,6 +218,6 @@ export function encodeMapCommand(map: ClusterMap): Uint8Array {
 function noMapError(): ParleyError {
   return new ParleyError(
     'FEATURE_DISABLED',
-    'this cluster has no cluster map yet: start all nodes with this version, the same PARLEY_CLUSTER_NODES and without PARLEY_UPGRADE=hold, then try again',
+    'this cluster has no cluster map yet: start all brokers with the same PARLEY_CLUSTER_NODES, then try again',
   );
 }

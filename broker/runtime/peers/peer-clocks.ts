@@ -49,11 +49,6 @@ export class PeerClocks {
     this.#samples.set(from, { atMs, offsets: [wallMs - atMs, ...offsets].slice(0, SAMPLES_MAX) });
   }
 
-  /** Whether the given node has ever reported its time. */
-  hasSamples(replica: ReplicaId): boolean {
-    return this.#samples.has(replica);
-  }
-
   /** Whether a majority of nodes, including this one, have reported their time in the last few seconds. */
   get hearsMost(): boolean {
     const peers = this.#options.listPeers();

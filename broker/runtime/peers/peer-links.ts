@@ -36,7 +36,7 @@ export interface PeerLinksOptions {
 const NOTHING = new Uint8Array(0);
 const CHECKPOINT_BYTES = 8;
 
-/** Reads the payload of a `clock` record. Returns undefined for an older peer, which sends none. */
+/** Reads the payload of a `clock` record. Returns undefined if the payload is too short. */
 export function readCheckpoint(payload: Uint8Array): number | undefined {
   return payload.length < CHECKPOINT_BYTES ? undefined : toDataView(payload).getFloat64(0, true);
 }

@@ -23,7 +23,6 @@ import { LEADERS_FLAG } from '../../../core/wire/record-flags.ts';
 import { decodeShardList, encodeShardList } from '../../../core/shard-count.ts';
 import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { ClusterMap } from '../../placement/cluster-map.ts';
 import { decodeClusterMap } from '../map-codec.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
@@ -62,9 +61,6 @@ const ALIGN_MS = 1000;
 const HAND_OVER_MS = 1000;
 const HANDOVER_POLL_MS = 5;
 
-/** Any store running the current version will have reported its clock within this time. */
-const OLD_AFTER_MS = 3000;
-
 /** The maximum number of committed entries per shard that can be queued while state is loading. */
 const UNAPPLIED_MAX = 8192;
 
@@ -99,7 +95,6 @@ export class Peers {
   #settings: SettingsReconciler | undefined;
   /** Messages from peers are ignored before the store has started and after it has stopped. */
   #isStarted = false;
-  #startedMs = 0;
   #isStopped = false;
   /** Inbound Links from other stores. */
   readonly #accepted = new Set<Link>();
@@ -209,7 +204,6 @@ export class Peers {
       reloader,
       stamps,
       links: this.#links,
-      getFeatureLevel: (replicas) => this.getFeatureLevel(replicas),
       schedule: this.#arm,
     });
     return arrivals;
@@ -223,7 +217,6 @@ export class Peers {
   /** `lacking` lists the shards that have no local state. */
   start(lacking: ReadonlyMap<number, LackingShard>): void {
     this.#isStarted = true;
-    this.#startedMs = this.#options.clock.monotonicMs();
     this.#transfers?.arrivals.start(lacking);
     this.maps.readStored();
     this.#snapshots?.start();
@@ -397,16 +390,11 @@ export class Peers {
     this.#links.request(leader, { header, payload: command }, answered);
   }
 
-  /** Stores running an older version do not report their clock and do not respond to requests. */
-  areCurrent(replicas: readonly ReplicaId[]): boolean {
-    return replicas.every((one) => one === this.#options.replica || this.#clocks.hasSamples(one));
-  }
-
   /** Returns the highest feature level that all these replicas are known to support. */
   getFeatureLevel(replicas: readonly ReplicaId[]): number {
     const others = replicas.filter((one) => one !== this.#options.replica);
     const levels = others.map((one) => this.#levels.get(one) ?? 0);
-    return Math.max(FEATURE_LEVEL.first, Math.min(this.#options.settings.featureLevel, ...levels));
+    return Math.min(this.#options.settings.featureLevel, ...levels);
   }
 
   /** Asks the store that leads these shards to wait until their couriers have nothing pending for the user. */
@@ -415,10 +403,6 @@ export class Peers {
     { user, shards }: { readonly user: Uint8Array; readonly shards: readonly number[] },
     answered: PeerResponseCallback,
   ): void {
-    // Don't wait for a store that runs an older version. However, a store that has only just started may not have
-    // reported its clock yet.
-    if (!this.areCurrent([leader]))
-      return answered(this.#options.clock.monotonicMs() - this.#startedMs > OLD_AFTER_MS);
     const header = { kind: RECORD.delivered, id: user, extra: this.#units.length };
     this.#links.request(
       leader,
@@ -564,11 +548,9 @@ export class Peers {
 
   #isFull(unit: ShardUnit, term: number): boolean {
     const { shard, log } = unit;
-    if (log.isApplyBlocked && this.#faults !== undefined) {
-      if (this.#faults.isLogPaused(unit, term)) return true;
-      // The quarantine decision follows the backlog. A leader that keeps serving pauses this log instead.
-      if (this.#faults.supportsQuarantine(unit)) return false;
-    }
+    // The quarantine decision follows the backlog. A leader that keeps serving pauses this log instead.
+    if (log.isApplyBlocked && this.#faults !== undefined)
+      return this.#faults.isLogPaused(unit, term);
     return this.#budget?.isBehind === true || log.committed - shard.applied > UNAPPLIED_MAX;
   }
 

@@ -23,7 +23,7 @@ export class StateReceiver {
   /** The number of records received in order after `begin`, and how many of those are durable. The last one is `end`. */
   #received = 0;
   #written = 0;
-  /** True once the sender has probed. Senders that run an older version never resend a part. */
+  /** True once the sender has probed, which shows that it has heard this store and will resend lost parts. */
   isResumable = false;
 
   constructor(options: StateReceiverOptions) {

@@ -37,7 +37,7 @@ interface StateSenderOptions {
   readonly send: (record: StateRecord) => void;
 }
 
-/** The payload of a receiver's responses. Older versions send no payload, and would treat a probe as a new transfer. */
+/** The payload of a receiver's responses. A 0.7.0 sender probes only a receiver that sends it. */
 export const CAN_RESUME: Uint8Array = Uint8Array.of(1);
 /** How long both ends keep a transfer while they are disconnected. */
 export const RESUME_MS: number = 5 * 60_000;
@@ -63,6 +63,7 @@ export class StateSender {
   /** The last records sent, which the receiver has not acknowledged yet. */
   #inFlight: StateRecord[] = [];
   #isEnded = false;
+  /** True once the receiver has responded, and therefore knows the transfer. */
   #isResumable = false;
   /** Allows one retransmission per probe interval, even if the responses to several probes arrive together. */
   #mayResend = false;
@@ -117,9 +118,9 @@ export class StateSender {
   }
 
   /** Handles a response from the receiver. */
-  receive({ flags, position, payload }: StateRecord): void {
+  receive({ flags, position }: StateRecord): void {
     this.#heardMs = this.#options.clock.monotonicMs();
-    this.#isResumable = payload[0] === CAN_RESUME[0];
+    this.#isResumable = true;
     if (flags === STATE_FLAG.ended) this.#isEnded = true;
     else if (flags === STATE_FLAG.known) this.#written = Infinity;
     else if (flags === STATE_FLAG.written) this.#written = Math.max(this.#written, position);

@@ -14,9 +14,7 @@ import {
 } from '../../../core/commands/command.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { RECORD } from '../../../core/wire/record.ts';
-import { getMembers } from '../../consensus/configuration.ts';
 import { isQuorum } from '../../consensus/quorum.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { InboundTransfers } from '../peers/inbound-transfers.ts';
 import { isHealthy } from '../peers/leaders.ts';
@@ -34,7 +32,6 @@ interface FaultHandlerOptions
   readonly arrivals: InboundTransfers;
   readonly reloader: ShardReloader;
   readonly stamps: StampClock;
-  readonly getFeatureLevel: (replicas: readonly ReplicaId[]) => number;
   readonly schedule: () => void;
 }
 
@@ -105,12 +102,6 @@ export class FaultHandler {
   isLogPaused(unit: ShardUnit, term: number): boolean {
     const attempt = this.#attempts.get(unit);
     return attempt?.needsState === true && attempt.term === term && unit.log.lastTerm === term;
-  }
-
-  /** A stopped shard cannot raise its own level, so the level of its nodes also counts. */
-  supportsQuarantine({ machine, log }: ShardUnit): boolean {
-    const level = this.#options.getFeatureLevel(getMembers(log.status.configuration));
-    return Math.max(level, machine.settings.featureLevel) >= FEATURE_LEVEL.quarantine;
   }
 
   #check(unit: ShardUnit, fault: ApplyFault): void {
@@ -194,7 +185,6 @@ export class FaultHandler {
   #findObstacle(unit: ShardUnit, { index, command }: ApplyFault): string | undefined {
     const { log, quarantine, courier } = unit;
     if (command === undefined) return 'the entry applies to the whole shard';
-    if (!this.supportsQuarantine(unit)) return 'quarantine requires a finished upgrade';
     if (command.index === index && quarantine.isFull) return 'too many commands are quarantined';
     const isSplitAhead = log
       .listEntries(Math.max(index, courier.epochStart))
@@ -237,7 +227,7 @@ function listMissedDecisions(
   );
 }
 
-/** A follower's report is the decision that it needs. Older versions reject it as an unknown command. */
+/** A follower's report is the decision that it needs. */
 function toDecision(fault: ApplyFault | undefined): QuarantineCommand {
   const command = fault?.command;
   return {

@@ -9,7 +9,6 @@ import { directConversationRaw, getSlot } from '../../../core/ids.ts';
 import { RECORD } from '../../../core/wire/record.ts';
 import { LEADS_FLAG } from '../../../core/wire/record-flags.ts';
 import { BODY_KIND } from '../../../core/commands/row.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { testId } from '../../conversation/test-kit.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import { FaultyCluster } from '../testing/faulty-cluster.ts';
@@ -79,7 +78,7 @@ describe('an exception in apply', () => {
     await test.submit(buildMessage(1));
     await cluster.until(() => test.leader === 1, 30_000);
     test.faulty = [1];
-    // The others reject the fault report, as older versions do, so the failed replica's log keeps up.
+    // The others reject the fault report, so the failed replica's log keeps up.
     for (const replica of [2, 3]) test.getUnit(replica).quarantine.isKept = () => true;
     cluster.node(1).connectGateway().command(poison(2));
     await cluster.until(() => test.leader > 1);
@@ -221,23 +220,6 @@ describe('an exception in apply', () => {
     await test.release('retry', BO);
     const directory = await node.until(node.store.reads.loadDirectory(BO));
     assert.deepEqual([directory?.open(), directory?.revokedSessions()], [DIRECT, session]);
-  });
-
-  it('stops the shard during a held upgrade, and frees a restored copy once the upgrade is finished', async () => {
-    const test = await FaultyCluster.create(1, { featureLevel: FEATURE_LEVEL.hardening });
-    const node = test.cluster.node(1);
-    const gateway = node.connectGateway();
-    gateway.command(poison(1));
-    await test.cluster.until(() =>
-      gateway.getRecords(RECORD.leads).some(({ flags }) => flags === LEADS_FLAG.stopped),
-    );
-    const { log, shard } = test.getUnit(1);
-    assert.equal(log.status.last, shard.fault?.index, 'the old version can read the log');
-    node.crash();
-    await node.beginEpoch(1_800_000_000, true);
-    await node.start();
-    assert.equal(await test.submit(toOther(1)), 1);
-    assert.equal(await test.submit(poison(1)), QUARANTINED);
   });
 
   it('stops the shard for a command that applies to all of it', async () => {

@@ -2,7 +2,6 @@
 import type { Timers } from '../../../core/clock.ts';
 import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/commands/command.ts';
-import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/monitoring/observe.ts';
 import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
@@ -70,8 +69,6 @@ export interface StoreDependencies {
   readonly stopped: (shard: number) => void;
   readonly prepareSplit: (unit: ShardUnit, entry: ShardLogEntry) => boolean;
   readonly onLeaderChange: (shard: number, isLeading: boolean) => void;
-  /** Whether the stores of these replicas are known to run this version or a newer one. */
-  readonly areCurrent: (replicas: readonly ReplicaId[]) => boolean;
   readonly submit: (
     destination: number,
     command: Uint8Array,
@@ -118,7 +115,6 @@ export class ShardUnit implements FlushableShard {
   readonly #history: FeedHistory;
   readonly #stamps: StampClock;
   readonly #hotTail: HotTail;
-  readonly #areCurrent: StoreDependencies['areCurrent'];
   /** The journal value being written by the current flush. */
   #flushing: JournalCut | undefined;
 
@@ -136,7 +132,6 @@ export class ShardUnit implements FlushableShard {
     this.flushedAt = options.raft.restored.snapshot;
     this.#stamps = store.stamps;
     this.#hotTail = store.hotTail;
-    this.#areCurrent = store.areCurrent;
     this.courier = new Courier({
       shards: store.map.shards,
       getShard: (user) => store.map.getShard(user),
@@ -241,12 +236,6 @@ export class ShardUnit implements FlushableShard {
   #publishCursors(): void {
     const { shard, courier, log } = this;
     if (log.isAlone || !shard.isServing) return;
-    const { voters, outgoing, learners } = log.status.configuration;
-    // A replica running an older version would halt when it applied this entry.
-    if (!courier.isPublished && !this.#areCurrent([...voters, ...outgoing, ...learners])) {
-      courier.schedulePublish();
-      return;
-    }
     const command = encodeCommand({
       kind: COMMAND_KIND.consumed,
       timeMs: 0,

@@ -24,7 +24,6 @@ import type { InboundTransfers } from '../peers/inbound-transfers.ts';
 import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreOptions } from '../store-options.ts';
-import { getSplitLevel } from './split-level.ts';
 import { isChildStarting } from './split-progress.ts';
 import { StateSplit } from './state-split.ts';
 
@@ -206,7 +205,8 @@ export class Splitter {
       isStable &&
       !isBusy &&
       log.engineState === 'own' &&
-      isUpgraded(unit, 2 * unit.modulus)
+      // The child copies the settings, which a new shard has yet to apply.
+      unit.machine.settings.epoch !== 0
     );
   }
 
@@ -239,11 +239,6 @@ export class Splitter {
         'SHARD_UNAVAILABLE',
         'the disk of a node is nearly full: free up space (parley doctor), then try again',
       );
-    if (!held.every((unit) => isUpgraded(unit, shards)))
-      throw new ParleyError(
-        'SHARD_UNAVAILABLE',
-        'some shards have not finished the upgrade: try again in a few seconds',
-      );
   }
 
   #getSplit(unit: ShardUnit): StateSplit {
@@ -253,11 +248,6 @@ export class Splitter {
     this.#splits.set(unit, split);
     return split;
   }
-}
-
-/** An older version would halt on the split entry. */
-function isUpgraded({ machine }: ShardUnit, shards: number): boolean {
-  return machine.settings.featureLevel >= getSplitLevel(shards);
 }
 
 /** Frees the parent's in-memory copies of the conversations and accounts that now belong to its child. */

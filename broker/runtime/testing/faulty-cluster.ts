@@ -46,9 +46,7 @@ export class FaultyCluster {
 
   static async create(
     replicas: number,
-    options: Partial<ConstructorParameters<typeof EngineCluster>[1]> & {
-      readonly featureLevel?: number;
-    } = {},
+    options: Partial<ConstructorParameters<typeof EngineCluster>[1]> = {},
   ): Promise<FaultyCluster> {
     const engines = new EngineCluster(replicas, {
       limits: { shards: 1 },
@@ -56,11 +54,7 @@ export class FaultyCluster {
       ...options,
     });
     const created = new FaultyCluster(engines);
-    const { featureLevel } = options;
-    for (const node of engines.present) {
-      if (featureLevel !== undefined) Object.assign(node.store.options.settings, { featureLevel });
-      await node.until(node.store.recover());
-    }
+    for (const node of engines.present) await node.until(node.store.recover());
     await engines.waitForLeaders();
     return created;
   }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { Link, LinkEvents } from '../../../core/wire/link.ts';
-import { RECORD, forEachRecord, kindAt, type Slab } from '../../../core/wire/record.ts';
+import type { Slab } from '../../../core/wire/record.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
 import type { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { PeerLane } from '../peers/peer-links.ts';
@@ -18,8 +18,6 @@ export class TestCluster {
   readonly nodes: readonly TestNode[];
   /** Replicas that are partitioned from all others in both directions. */
   readonly away: Set<number> = new Set();
-  /** Replicas whose Links behave as they did in the first version with multi-node support. */
-  readonly old: Set<number> = new Set();
   /** The clocks of other machines, which advance together with the nodes' clocks. */
   readonly times: VirtualTime[] = [];
   readonly #inFlight: (() => void)[] = [];
@@ -196,8 +194,7 @@ export class TestCluster {
         ),
     });
     this.node(to).store.acceptPeer(theirs);
-    const isOld = (): boolean => this.old.has(from) || this.old.has(to);
-    const link = new BreakableLink(ours, (slab) => isOld() && dropNewKinds(slab));
+    const link = new BreakableLink(ours);
     this.#links.push({ from, to, link });
     return link;
   }
@@ -218,30 +215,13 @@ function getLinkKey(from: number, to: number, lane: PeerLane): string {
 }
 
 /** Replaces any record kind that the first multi-node version did not send or understand with an unknown kind. */
-function dropNewKinds(slab: Slab): void {
-  forEachRecord(slab, (at) => {
-    if (NEW_KINDS.has(kindAt(slab, at))) slab.view.setUint16(at + 4, 0xffff, true);
-  });
-}
-
-const NEW_KINDS: ReadonlySet<number> = new Set([
-  RECORD.peerCommand,
-  RECORD.delivered,
-  RECORD.peerAnswer,
-  RECORD.clock,
-  RECORD.spans,
-]);
-
 /** A Link whose peer can disappear without notice. */
 class BreakableLink implements Link {
   readonly #link: MemoryLink;
   #closed: LinkEvents['closed'] | undefined;
 
-  readonly #sending: (slab: Slab) => void;
-
-  constructor(link: MemoryLink, sending: (slab: Slab) => void) {
+  constructor(link: MemoryLink) {
     this.#link = link;
-    this.#sending = sending;
   }
 
   get isWritable(): boolean {
@@ -255,7 +235,6 @@ class BreakableLink implements Link {
     this.#link.listen(events);
   }
   send(slab: Slab): void {
-    this.#sending(slab);
     this.#link.send(slab);
   }
   recycle(slab: Slab): void {

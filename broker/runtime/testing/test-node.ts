@@ -214,6 +214,7 @@ export class TestNode {
     epoch: number,
     isForced: boolean,
     beginners?: readonly ReplicaId[],
+    shardLevel?: number,
   ): Promise<NewEpochResult> {
     const replica = (this.options.cluster?.replica ?? 1) as ReplicaId;
     const { shards = TEST_LIMITS.shards } = this.options.limits ?? {};
@@ -224,6 +225,7 @@ export class TestNode {
         replica,
         epoch,
         isForced,
+        shardLevel,
         createMachine: () => createConversationMachine(),
         onBegin: () => undefined,
       }),

@@ -11,7 +11,6 @@ import { hex } from '../../../core/bytes.ts';
 import type { Tasks } from '../../../core/concurrency/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey, type KeyRange } from '../../../storage-engine/keys.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
@@ -88,8 +87,6 @@ export class Trimmer {
       for (const unit of units) await this.#trimByRetention(unit, stamps.now());
     }
     if (!old.isAsked || clock.monotonicMs() < this.#nextShardScanMs || !stamps.isConfirmed) return;
-    // During an upgrade, the daily scan waits until all replicas support trims.
-    if (units.some((unit) => unit.shard.isServing && !supportsTrims(unit))) return;
     this.#nextShardScanMs = clock.monotonicMs() + OLD_EVERY_MS;
     for (const unit of units)
       for await (const trims of old.scanShard(unit, stamps.now())) {
@@ -99,7 +96,7 @@ export class Trimmer {
   }
 
   #canContinue(unit: ShardUnit): boolean {
-    return !this.#isStopped && unit.shard.isServing && supportsTrims(unit);
+    return !this.#isStopped && unit.shard.isServing;
   }
 
   async #trimExpired(unit: ShardUnit, nowMs: number): Promise<void> {
@@ -162,9 +159,4 @@ export class Trimmer {
     });
     await Promise.all(answered);
   }
-}
-
-/** A replica running an older version cannot parse a trim and would halt. If two replicas halted, the whole shard would stop. */
-function supportsTrims({ machine }: ShardUnit): boolean {
-  return machine.settings.featureLevel >= FEATURE_LEVEL.rows;
 }

@@ -6,7 +6,6 @@ import { encodeCommand } from '../../../core/commands/command-codec.ts';
 import { groupConversationRaw } from '../../../core/ids.ts';
 import { setOriginTime } from '../../../core/commands/origin-time.ts';
 import { RowView } from '../../../core/commands/row.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
 import { testId, buildMarkCommand, buildSendCommand } from '../../conversation/test-kit.ts';
 import type { CurrentRow } from '../contract.ts';
@@ -131,21 +130,6 @@ describe('history past its retention period', () => {
     assert.ok(rows.slice(0, 3).every(({ row }) => new RowView(row).body.length === 0));
     await node.waitForFlush();
     assert.equal(isStored(node, SECRET), false);
-  });
-
-  it('is kept while a replica runs a version that cannot read trims, and is then removed immediately', async () => {
-    const node = await TestNode.create({ limits: { historyMs: KEPT_MS } });
-    const machines = node.store.units.map(({ machine }) => machine);
-    for (const machine of machines) {
-      const settings = { ...machine.settings, featureLevel: FEATURE_LEVEL.first };
-      Object.defineProperty(machine, 'settings', { value: settings, configurable: true });
-    }
-    node.connectGateway().command(buildMessage(1));
-    await advanceTime(node, 120_000);
-    assert.deepEqual((await readRows(node)).map(isDeleted), [false]);
-    for (const machine of machines) Reflect.deleteProperty(machine, 'settings');
-    await advanceTime(node, 20_000);
-    assert.deepEqual((await readRows(node)).map(isDeleted), [true, false]);
   });
 
   it('follows a conversation’s shorter retention or the operator’s override, regardless of the default', async () => {

@@ -12,7 +12,6 @@ export function createUnconnectedMembership(
     log: NOOP_LOGGER,
     store: () => undefined,
     callBroker: () => Promise.reject(new TypeError('unreachable')),
-    getFeatureLevel: () => Promise.reject(new TypeError('unreachable')),
     onChange: () => undefined,
     onRemoved: () => undefined,
     ...more,
