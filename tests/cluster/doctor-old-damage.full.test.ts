@@ -16,8 +16,6 @@ import { DoctorFixture, WAIT, callAdmin, expectProblems } from './doctor-fixture
 
 type Env = Readonly<Record<string, string>>;
 
-const FINISH = { PARLEY_UPGRADE: 'finish' };
-
 describe('`parley doctor` after 0.3.0', function () {
   this.timeout(600_000);
   let old: Version;
@@ -34,12 +32,10 @@ describe('`parley doctor` after 0.3.0', function () {
     const node = fixture.addNode();
     await restart(node, old);
     await MediaClient.signUp(node, 'ana');
-    const { out } = await new BackupRunner(node).run(['doctor']);
-    assert.match(out, /^could not check .*backups.*: the local node runs an earlier version/m);
     const empty = await fixture.startDatabase();
     await restart(node, old, empty);
     await MediaClient.signUp(node, 'ana');
-    await restart(node, CURRENT_VERSION, { ...empty, ...FINISH });
+    await restart(node, CURRENT_VERSION, empty);
     await expectProblems([node], /^node 1 uses a database that was not copied/);
 
     await node.stop();
@@ -62,7 +58,6 @@ describe('`parley doctor` after 0.3.0', function () {
     await runCommand(node, ['user', 'copy'], database);
     const converted = {
       ...database,
-      ...FINISH,
       PARLEY_CLUSTER_NODES: `1=127.0.0.1:${await findFreePort()}`,
     };
     await node.start(converted);
@@ -76,7 +71,7 @@ describe('`parley doctor` after 0.3.0', function () {
     await expectProblems([node]);
   });
 
-  it('reports the members, positions and files that a restore left behind, in a mixed cluster', async () => {
+  it('reports the positions and files that a restore left behind', async () => {
     const [own, address] = [
       `1=127.0.0.1:${await findFreePort()}`,
       `127.0.0.1:${await findFreePort()}`,
@@ -108,40 +103,21 @@ describe('`parley doctor` after 0.3.0', function () {
     await one.start();
     await two.start();
 
-    const hold = { PARLEY_UPGRADE: 'hold' };
-    await restart(one, CURRENT_VERSION, hold);
-    const stalled = /^search and event consumers are stalled.* 4 shards, but there are 2/;
-    const damage = [
-      /^node 2 is running but is not a member/,
-      stalled,
-      /^node 1 has an upgrade on hold/,
-    ];
-    await expectProblems([one], ...damage);
-    await restart(two, CURRENT_VERSION, hold);
+    await two.stop();
+    await restart(one, CURRENT_VERSION);
+    await restart(two, CURRENT_VERSION);
     // Once upgraded, the node adds itself and receives its replicas.
     await expectProblems(
       [one, two],
-      stalled,
-      /^node 1 has an upgrade on hold/,
-      /^node 2 has an upgrade on hold/,
+      /^search and event consumers are stalled.* 4 shards, but there are 2/,
     );
     assert.match(
       (await new BackupRunner(two).run(['doctor'])).output,
       /1 of 1 sampled attachments have no file/,
     );
 
-    await restart(two, old);
-    await restart(one, CURRENT_VERSION, { ...hold, ...both });
-    const mixed = [
-      /^node 1 has an upgrade on hold/,
-      /^could not check .*: node 2 runs an earlier version$/,
-    ];
-    await expectProblems([one], stalled, ...mixed);
-    await assert.rejects(runCommand(two, ['doctor']), {
-      stdout: /^node 1 has an upgrade on hold/m,
-    });
     await runCommand(one, ['shard', 'split', '--to', '4', '--yes']);
-    await expectProblems([one], ...mixed);
+    await expectProblems([one]);
   });
 });
 

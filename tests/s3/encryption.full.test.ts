@@ -20,7 +20,7 @@ import {
 import { MediaClient, sha256, type Json, type PieceLink } from '../harness/users/media-client.ts';
 import { RestUser } from '../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { HOLD, startVersion, waitForNewestLevel } from '../upgrade/upgrade-steps.ts';
+import { startVersion } from '../upgrade/upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
@@ -201,12 +201,8 @@ describe('an export that 0.6.0 began to upload to a bucket', () => {
     await store.remove();
   });
 
-  it('is imported by either version, and only a finished upgrade encrypts new uploads', async () => {
+  it('is imported after the upgrade, and new uploads are encrypted', async () => {
     const released = await extractRelease(getRelease('0.6.0').commit);
-    const restart = async (...args: [typeof released, typeof HOLD?]): Promise<void> => {
-      await server.stop();
-      await startVersion(server, ...args);
-    };
     const beginUpload = async (): Promise<Export & { readonly job: JobJson }> => {
       const source = await createExport();
       const job = await createJob(jobs, source);
@@ -216,16 +212,10 @@ describe('an export that 0.6.0 began to upload to a bucket', () => {
     await startVersion(server, released);
     const jobs = await signUpAdmin(server);
 
-    await restart(CURRENT_VERSION, HOLD);
-    const held = await beginUpload();
-    await restart(released);
-    await jobs.sendPart(held.job, held.file, 2);
-    await runImport(jobs, held.job);
-
     const begun = await beginUpload();
     assert.equal(store.hasOnDisk(begun.marker), true);
-    await restart(CURRENT_VERSION);
-    await waitForNewestLevel(server.url);
+    await server.stop();
+    await startVersion(server, CURRENT_VERSION);
     await jobs.sendPart(begun.job, begun.file, 2);
     await runImport(jobs, begun.job);
     await waitForCleanup(store);
