@@ -27,8 +27,6 @@ export const FEATURE_LEVEL = {
   systemConditions: 9,
   /** A muted member cannot change a group's name, description, topic or photo. */
   mutedUpdates: 9,
-  /** More than 256 shards. */
-  manyShards: 9,
   /** The boundary between applications, conversation types, locks, deletion, and a backend's changes to DMs. */
   applications: 9,
   /** Mention counts follow edits, and DMs and mentions in a thread's first message start a follow. */
@@ -41,8 +39,6 @@ export const FEATURE_LEVEL = {
   polls: 9,
   /** Other outboxes cannot evict the outbox of scheduled messages. */
   scheduleOutbox: 9,
-  /** Node IDs above 255, more than 1,024 shards, and the compressed cluster map that either requires. */
-  wideClusters: 10,
   /** An edit that must be its message's first. */
   conditionalEdits: 10,
   /** A nameless group of two lists its members. */
