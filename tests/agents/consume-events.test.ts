@@ -197,14 +197,6 @@ describe('consuming events in Node', () => {
     assert.deepEqual(consumer.log, ['a1']);
   });
 
-  it('runs concurrently against a server that rejects readAhead', async () => {
-    topic.isReleased = true;
-    topic.publish('a1', 'a2', 'a3', 'b1');
-    const consumer = start({ member: 'm', concurrency: 2 }, delay('a1', 10_000));
-    await topic.time.advance(11_000);
-    assert.deepEqual([consumer.log, topic.committed], [['a1', 'b1', 'a2', 'a3'], 4]);
-  });
-
   it('retries the send of each part of an answer, and not the model call', async () => {
     topic.publish('a1', 'b1');
     topic.getSlowModeMs = (key) =>

@@ -201,27 +201,6 @@ describe('an agent with two replicas', function () {
     }),
   );
 
-  it('answers in plain text through a node that runs 0.5.0', async () => {
-    const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off', PARLEY_SHARDS: '4' } });
-    try {
-      await startVersion(server, await extractRelease('311129c1'), {});
-      const released = new ApplicationsFixture(server, await createServiceToken(server, 'admin'));
-      for (const library of libraries) {
-        const pair = new ReplicaPair(await released.createApplication(`old-${library.language}`));
-        try {
-          await pair.start(released, library);
-          await pair.ask('old');
-          (await pair.waitForCall('old')).response.end('"**Done**"\n');
-          assert.deepEqual(await pair.waitForOutcome('old', 'complete'), ['**Done**']);
-        } finally {
-          pair.stop();
-        }
-      }
-    } finally {
-      await server.remove();
-    }
-  });
-
   it('is shown in the guide in at most 40 lines, which survive a failing model', async () => {
     const code = readFileSync(EXAMPLE, 'utf8');
     assert.ok(code.trimEnd().split('\n').length <= 40);

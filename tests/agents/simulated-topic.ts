@@ -28,8 +28,6 @@ export class SimulatedTopic {
   /** Every event is in shard 0, which a member can lose. */
   shards: number[] = [0];
   busyShards: number[] = [];
-  /** Rejects `readAhead`, as version 0.6.0 does. */
-  isReleased = false;
   onCommit: () => void = () => undefined;
   /** Returns how long slow mode still delays a message, or 0. */
   getSlowModeMs: (conversation: string) => number = () => 0;
@@ -68,7 +66,6 @@ export class SimulatedTopic {
     if (this.killed.has(token)) return new Promise(() => undefined);
     if (url.endsWith(read.name)) {
       const { after, waitMs, member, readAhead } = fromBinary(read.input, body);
-      if (readAhead && this.isReleased) return reject('UNKNOWN_FIELD', 0);
       const assignment = this.#assign(member, readAhead);
       const { seeks } = this;
       const isAssigned = member === '' || this.shards.length > 0;

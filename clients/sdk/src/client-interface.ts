@@ -44,8 +44,6 @@ export interface ConnectionState {
   readonly saved: boolean;
   /** True if another tab or process has taken over the account's local data. Call `takeOver()` to reclaim it. */
   readonly passive: boolean;
-  /** @deprecated Renamed to `passive`, which has the same value. */
-  readonly follower: boolean;
   /**
    * Present while the client is connected but part of the server is down. These conversations show cached data and
    * catch up automatically.

@@ -42,8 +42,7 @@ export class FakeServer {
   timeMs = 1_000;
   /** The features listed in `ready`. */
   features: readonly string[] = [];
-  featureLevel = 0;
-  partialSync = false;
+  featureLevel = 12;
   #changes = 0;
 
   createTransport(userId: UserId, deviceId: string): Transport {
@@ -335,10 +334,10 @@ export class FakeConnection implements TransportConnection {
         userId: this.userId,
         deviceId: this.deviceId,
         features: this.#server.features,
-        ...(this.#server.featureLevel > 0 && { featureLevel: this.#server.featureLevel }),
+        featureLevel: this.#server.featureLevel,
         epoch: 7,
         progress: true,
-        partialSync: this.#server.partialSync && hello.features?.includes('partialSync') === true,
+        partialSync: hello.features?.includes('partialSync') === true,
       },
     });
     if (hello.resume !== undefined) this.#resume(hello.resume.syncToken, hello.resume.cursors);

@@ -11,6 +11,7 @@ import { sharedTabs } from '../src/tabs/shared-tabs.ts';
 import '../src/tabs/tab-session.ts';
 import { ANA, ClientFixture } from './client-fixture.ts';
 import { FakeHost, settle } from './fake-host.ts';
+import type { Envelope } from '../src/tabs/tab-messages.ts';
 
 const STEP_MS = 100;
 
@@ -101,19 +102,21 @@ export interface Tab {
 }
 
 interface TabOptions extends Pick<ClientOptions, 'e2ee' | 'media'> {
-  /** Opens a tab of a release that has no `tabs` option. */
-  readonly isLegacy?: boolean;
+  /** Opens a tab without the `tabs` option. */
+  readonly isAlone?: boolean;
 }
 
 export class SharedTabsFixture {
   readonly server: ClientFixture['server'] = new ClientFixture().server;
   readonly store: StorePort = memoryStore();
   readonly tabs: Tab[] = [];
+  /** Changes each message between tabs before it arrives. */
+  rewrite: ((message: Envelope) => void) | undefined;
   readonly #lock = new Lock();
   readonly #channels = new Map<ChannelLike, Page>();
   #elapsedMs = 0;
 
-  create({ isLegacy = false, ...options }: TabOptions = {}): Tab {
+  create({ isAlone = false, ...options }: TabOptions = {}): Tab {
     const page = new Page();
     const host = new FakeHost(this.tabs.length + 50);
     host.jumpClock(this.#elapsedMs);
@@ -125,7 +128,7 @@ export class SharedTabsFixture {
       transports: [this.#openTransport(page)],
       host,
       locks: this.#lock.open(page),
-      ...(!isLegacy && { tabs: sharedTabs(this.#openChannels(page)) }),
+      ...(!isAlone && { tabs: sharedTabs(this.#openChannels(page)) }),
     });
     const freeze = (): void => {
       if (page.state === 'running') page.state = 'frozen';
@@ -195,6 +198,7 @@ export class SharedTabsFixture {
 
   #openChannels(page: Page): ChannelConstructor {
     const channels = this.#channels;
+    const rewrite = (message: unknown): void => this.rewrite?.(message as Envelope);
     return class implements ChannelLike {
       onmessage: ChannelLike['onmessage'] = null;
 
@@ -206,7 +210,9 @@ export class SharedTabsFixture {
         if (!channels.has(this)) throw new Error('the channel is closed');
         for (const [other, receiver] of channels) {
           if (other === this) continue;
-          const event = { data: structuredClone(message) } as never;
+          const data = structuredClone(message);
+          rewrite(data);
+          const event = { data } as never;
           const deliver = (): unknown => channels.has(other) && other.onmessage?.(event);
           page.run(() => queueMicrotask(() => receiver.run(deliver)));
         }

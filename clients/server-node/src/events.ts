@@ -40,7 +40,7 @@ export interface ConsumeOptions {
 
 interface Origin {
   readonly page: UncommittedPage;
-  /** Unknown until every node runs version 0.7.0 or later. */
+  /** Unknown to a serial consumer, which receives no assignment. */
   readonly shard: number | undefined;
 }
 
@@ -53,7 +53,6 @@ const RENEW_MS = 1_000;
 const ASSIGNMENT_MS = 5_000;
 /** How long a running handler can delay the handover of its shard. */
 const HANDOVER_MS = 30_000;
-const UPGRADE_CHECK_MS = 60_000;
 const ATTEMPTS = 5;
 const UNCOMMITTED_MAX = 100_000;
 const { read, commit, renew } = TopicsService.method;
@@ -71,8 +70,6 @@ export class EventConsumer {
   readonly #waiters: (() => void)[] = [];
   #assignment: Output<Assignment> | undefined;
   #assignedMs = 0;
-  /** When to send `readAhead` again, after an older node has rejected it. */
-  #upgradeCheckMs = 0;
   #isPaused = false;
   #isCheckDue = false;
   #failure: { readonly error: unknown } | undefined;
@@ -157,18 +154,10 @@ export class EventConsumer {
   }
 
   async #read(after: string): Promise<Output<ReadTopicResponse> | undefined> {
-    const isPlain = this.#isSerial || performance.now() < this.#upgradeCheckMs;
-    const readAhead = isPlain ? undefined : this.#describeReadAhead();
+    const readAhead = this.#isSerial ? undefined : this.#describeReadAhead();
     const request = { ...this.#subscription, after, waitMs: WAIT_MS, readAhead };
     const options = { timeoutMs: READ_TIMEOUT_MS, signal: this.#stopped.signal };
-    try {
-      return (await this.#call(read, request, options)) as Output<ReadTopicResponse> | undefined;
-    } catch (error) {
-      const isOlderNode = error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD';
-      if (!isOlderNode || isPlain || this.#assignment !== undefined) throw error;
-      this.#upgradeCheckMs = performance.now() + UPGRADE_CHECK_MS;
-      return this.#read(after);
-    }
+    return (await this.#call(read, request, options)) as Output<ReadTopicResponse> | undefined;
   }
 
   #describeReadAhead(): object {
@@ -240,7 +229,7 @@ export class EventConsumer {
       this.#isPaused && this.#assignment !== undefined && !this.#stopped.signal.aborted;
     if (this.#isCheckDue) return this.#notify();
     const isBusy = this.#pages.eventCount > 0 || !this.#runner.isIdle;
-    // If renewals fail, as they do before version 0.6.0, another member receives the events too.
+    // If renewals fail, another member receives the events too.
     if (member && isBusy && !this.#runner.isStalled)
       callOnce(this.#client, renew, { topic, group, member }).catch(() => undefined);
   }

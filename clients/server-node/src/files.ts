@@ -12,7 +12,7 @@ export async function downloadPlaintext(
   if (plaintextUrl === '')
     throw new ParleyError(
       'FILE_UNREADABLE',
-      'the file is not ready, is end-to-end encrypted or has the wrong key, or the server is older than 0.5.0',
+      'the file is not ready, is end-to-end encrypted or has the wrong key',
     );
   const base = plaintextUrl.startsWith('/') ? parseEndpoint(client.url, client.token).url : '';
   const deadline = AbortSignal.timeout(Math.ceil(timeoutMs));

@@ -21,8 +21,8 @@ const FIRST_TEXT_CHECK_MS = 25;
 const USUAL_INTERVAL_MS = 200;
 /** Later updates are this many round trips apart, so that a busy process or server has time for new answers. */
 const BUSY_FACTOR = 8;
-/** These errors come from a node that has no previews, and say nothing about the message. */
-const UNSUPPORTED = /^(FEATURE_DISABLED|BAD_RESPONSE|PROTOCOL_UNSUPPORTED)$/;
+/** These errors come from a proxy or from a server with previews turned off, and say nothing about the message. */
+const UNSUPPORTED = /^(FEATURE_DISABLED|BAD_RESPONSE)$/;
 
 export class Preview {
   markdown = '';

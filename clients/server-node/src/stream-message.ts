@@ -105,17 +105,14 @@ export class MessageStream {
     }
   }
 
-  async #send(markdown: string): Promise<object> {
+  #send(markdown: string): Promise<object> {
     const { threadRoot, ...target } = this.#getPartRequest();
-    const send = (content: object): Promise<object> =>
-      callWithRetries(this.#client, ServerService.method.sendMessage, { ...target, ...content });
-    try {
-      return await send({ markdown, body: threadRoot ? { message: { threadRoot } } : undefined });
-    } catch (error) {
-      if (!(error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD')) throw error;
-      // A node before version 0.6.0 cannot convert Markdown.
-      return send({ body: { message: { threadRoot, text: { body: markdown } } } });
-    }
+    const request = {
+      ...target,
+      markdown,
+      body: threadRoot ? { message: { threadRoot } } : undefined,
+    };
+    return callWithRetries(this.#client, ServerService.method.sendMessage, request);
   }
 
   #end(cause: unknown): void {

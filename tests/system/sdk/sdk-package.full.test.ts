@@ -69,7 +69,7 @@ describe('the packed SDK', () => {
       writeFileSync(join(app, 'app.ts'), APP);
       const strict = ['--noEmit', '--strict', '--module', 'nodenext', '--types', ''];
       await run(process.execPath, [TSC, ...strict, join(app, 'app.ts')], { cwd: app });
-      const { stdout } = await evaluated([]);
+      const { stdout } = await evaluated();
       assert.equal(stdout, 'function websocket\n');
     });
 
@@ -87,15 +87,11 @@ describe('the packed SDK', () => {
       assert.equal(broken.length, 0, `${broken.length} maps have no source, such as ${broken[0]}`);
     });
 
-    it('explains how to get a WebSocket when Node has none', async () => {
-      await assert.rejects(evaluated(['--no-experimental-websocket']), /npm install ws/);
-    });
-
-    function evaluated(flags: readonly string[]): ReturnType<typeof run> {
+    function evaluated(): ReturnType<typeof run> {
       const text = `import { createClient } from '@parley/sdk'; import '@parley/sdk/auth';
         import '@parley/sdk/indexeddb'; import { nodeWebSocket } from '@parley/sdk/node';
         console.log(typeof createClient, (await nodeWebSocket()).name)`;
-      const options = [...flags, '--input-type=module', '--eval', text];
+      const options = ['--input-type=module', '--eval', text];
       return run(process.execPath, options, { cwd: app });
     }
   });

@@ -29,7 +29,7 @@ export function InviteLinks({
   const navigation = useRoutes();
   const isAdmin = useMe().role === 'admin';
   const policy = useServerInfo()?.policy;
-  const canCreateAccounts = policy?.mode === 'invite' && policy.hasGroupLinks && isAdmin;
+  const canCreateAccounts = policy?.mode === 'invite' && isAdmin;
   const prefersSignup = useFamilyGroup()?.id === conversationId && canCreateAccounts;
   const inviteNewPeople = (): void => {
     onClose();

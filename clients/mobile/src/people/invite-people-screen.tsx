@@ -39,8 +39,7 @@ export function InvitePeopleScreen({ navigation, route }: ScreenProps<'invitePeo
   const server = useRequest(useCallback(() => fetchServer(url), [url]));
   const client = useClient();
   const familyGroup = useFamilyGroup();
-  const wanted = route.params ? client.conversation(route.params.conversationId) : familyGroup;
-  const group = server.value?.policy.hasGroupLinks ? wanted : undefined;
+  const group = route.params ? client.conversation(route.params.conversationId) : familyGroup;
   const needsHttps = useEncryptsByDefault() || group?.info.get().encrypted === true;
   const policy = server.value?.policy.mode;
   // Joining a group needs an invitation, even if anyone can sign up.

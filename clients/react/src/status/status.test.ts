@@ -17,7 +17,6 @@ const LIVE = {
   readOnly: false,
   saved: true,
   passive: false,
-  follower: false,
 };
 
 const OPEN: NetworkState = { isBlocked: false };

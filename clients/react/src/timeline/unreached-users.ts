@@ -93,8 +93,6 @@ async function findNonMembers(
       pageSize: userIds.length,
       userIds,
     });
-    // A node that has not been upgraded ignores `userIds`.
-    if (members.some(({ userId }) => !userIds.includes(userId))) return [];
     for (const { userId } of members) nonMembers.delete(userId);
   }
   return [...nonMembers];

@@ -1,4 +1,4 @@
-/** The messages that record a call. They have English text for exports and older clients. */
+/** The messages that record a call. They have English text for exports and clients without calls. */
 import type { Content } from '../message-interface.ts';
 import {
   CALL_SCHEMA,

@@ -52,7 +52,6 @@ export class CallSession implements Call {
   #call: CallState | undefined;
   #end: CallEnd | undefined;
   #isEncrypted = false;
-  #isMobileOnly = false;
   #wasAnswered = false;
   #wasConnected = false;
   #aloneSinceMs = 0;
@@ -157,8 +156,6 @@ export class CallSession implements Call {
   #apply(access: CallAccess): void {
     if (this.#end) return;
     const { endReason, participants = [], durationMs = 0 } = (this.#call = access.call);
-    // A node of an earlier version omits the field from its heartbeat responses.
-    this.#isMobileOnly ||= access.call.mobileOnly === true;
     this.#wasAnswered ||= participants.length > 1 || durationMs > 0;
     if (!participants.some(({ participantId }) => participantId === this.#own.participantId))
       return this.#finish({
@@ -255,7 +252,7 @@ export class CallSession implements Call {
       isCameraUnavailable,
       peers,
       isRinging: phase === 'waiting' && this.#isRinging,
-      isMobileOnly: this.#isMobileOnly && this.#isRinging,
+      isMobileOnly: this.#call?.mobileOnly === true && this.#isRinging,
       isEncrypted: this.#isEncrypted,
       end: this.#end,
     };

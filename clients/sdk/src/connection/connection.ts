@@ -115,7 +115,7 @@ export class Connection {
         slow: false,
         readOnly: false,
         saved: true,
-        ...toOwnership(false),
+        passive: false,
       },
       isShallowEqual,
     );
@@ -184,8 +184,7 @@ export class Connection {
 
   /** Updates the ownership and storage fields of the state, which are managed by other parts of the client. */
   patchState(change: Partial<Pick<ConnectionState, 'readOnly' | 'saved' | 'passive'>>): void {
-    const state = { ...this.state.get(), ...change };
-    this.state.set({ ...state, ...toOwnership(state.passive) });
+    this.state.set({ ...this.state.get(), ...change });
   }
 
   /** Waits for a connection, then makes the call. Use it for user-initiated requests. */
@@ -374,9 +373,9 @@ export class Connection {
       this.#step({ is: 'ready', baseMs, maxMs });
       // Over HTTP, a ping is a request of its own, which can wait for a new connection or for the work budget.
       const isWebSocket = this.#socket?.transport?.name === 'websocket';
-      if (this.isReady) this.#liveness.start(isWebSocket && frame.ready.progress === true);
+      if (this.isReady) this.#liveness.start(isWebSocket);
       // Report the outage duration, because the server tracks it but cannot measure it itself.
-      if (this.#outageStartMs > 0 && frame.ready.takesOutage === true)
+      if (this.#outageStartMs > 0)
         this.#socket?.send([
           { outage: { ms: Math.round(this.#options.host.monotonicMs() - this.#outageStartMs) } },
         ]);
@@ -496,7 +495,7 @@ export class Connection {
       slow: machine.isSlow,
       readOnly,
       saved,
-      ...toOwnership(passive),
+      passive,
       ...(machine.isReady && this.#unavailable && { unavailable: this.#unavailable }),
       ...(machine.isReady && transport !== undefined ? { transport: transport.name } : {}),
       ...(machine.nextTryAtMs === undefined ? {} : { nextTryAt: machine.nextTryAtMs }),
@@ -504,11 +503,6 @@ export class Connection {
       ...(this.#credentialError && { credentialError: this.#credentialError }),
     });
   }
-}
-
-/** Older applications still read `follower`. */
-function toOwnership(passive: boolean): { passive: boolean; follower: boolean } {
-  return { passive, follower: passive };
 }
 
 function offlineError(): ClientError {

@@ -473,7 +473,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     await account.check();
     if (this.#replacesUnusedKeys)
       await account.replaceUnused('if-due').catch((error: unknown) => {
-        // A cluster rejects the replacement until all of its nodes are upgraded.
+        // A rejected replacement must not keep the other checks from running.
         if (!isPermanentError(error)) throw error;
       });
     if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))

@@ -61,7 +61,7 @@ async function findGroups(
   } catch (error) {
     const reason = getReason(error);
     // The user is a guest, or the server does not offer user groups.
-    if (/^(SCOPE_REQUIRED|FEATURE_DISABLED|PROTOCOL_UNSUPPORTED)$/.test(reason)) return [];
+    if (/^(SCOPE_REQUIRED|FEATURE_DISABLED)$/.test(reason)) return [];
     throw error;
   }
 }

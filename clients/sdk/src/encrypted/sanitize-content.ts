@@ -263,7 +263,7 @@ function sanitizeAttachment(file: Fields): { readonly mediaId: string }[] {
 }
 
 /**
- * An older client can forward a thumbnail without listing it in the envelope. Nobody can download it then, and the server
+ * A sender can include a thumbnail without listing it in the envelope. Nobody can download it then, and the server
  * would reject an edit or a forward that lists it.
  */
 function sanitizeThumbnail(

@@ -23,7 +23,7 @@ export function isRevocation(reason: Reason): boolean {
   );
 }
 
-/** Only an explicit response removes data. Every failure, including a server without this method, returns undefined. */
+/** Only an explicit response removes data. Every failure returns undefined. */
 export async function checkSession(
   { fetch }: HostPort,
   { url, ...body }: SessionRef,

@@ -40,7 +40,6 @@ export interface MediaServer {
     randomBytes(count: number): Uint8Array;
     nowMs(): number;
   };
-  readonly connection?: { readonly featureLevel: number };
   isReady(): boolean;
   /** Makes the connection tolerate delays until the transfer ends. */
   trackTransfer?<T>(transfer: Promise<T>): Promise<T>;

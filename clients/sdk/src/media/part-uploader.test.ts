@@ -152,7 +152,7 @@ describe('the upload of a part', () => {
     assert.deepEqual(link.requests, [-8 * MIB]);
   });
 
-  it('is whole if its pieces keep reaching an older node', async () => {
+  it('is whole if its pieces are always rejected', async () => {
     const link = new Link();
     link.getFault = (_size, isPiece) => (isPiece ? 404 : undefined);
     await link.upload(2 * MIB);

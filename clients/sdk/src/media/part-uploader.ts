@@ -47,7 +47,7 @@ const UNSPLIT_STALL_MS = 330_000;
 const FAILURES_MAX = 5;
 /** Lasts about five minutes, so that a restart of the server or the store fails no upload. */
 const UNAVAILABLE_MAX = 10;
-/** A load balancer may send the next try to a node that accepts pieces. */
+/** Each try has a new link. If a proxy rejects them all, the whole part can still go straight to a bucket. */
 const REJECTED_PIECES_MAX = 3;
 const WAIT_MS = 2_000;
 export const WAIT_MS_MAX = 60_000;

@@ -6,7 +6,7 @@ import type { Reason } from '../../../../core/portable/reasons.ts';
 
 /** The largest photo that is downloaded in place of a thumbnail. */
 const INLINE_BYTES_MAX: number = 5 * 1024 * 1024;
-/** A thumbnail is unknown if an older client or server handled its message without referencing it. */
+/** A stored message can name a thumbnail that it does not reference, because versions before 0.6.0 forwarded it so. */
 const UNUSABLE: ReadonlySet<Reason> = new Set<Reason>([
   'MEDIA_UNKNOWN',
   'MEDIA_TYPE',

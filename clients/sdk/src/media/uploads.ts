@@ -14,7 +14,6 @@ import {
   getReason,
   getRetryAfterMs,
 } from '../protocol/errors.ts';
-import { toAcceptedAttachment } from '../protocol/message-files.ts';
 import { formatUuid, newUuid } from '../protocol/uuid.ts';
 import { hashBytes, concatBytes, fromBase64, toBase64 } from './bytes.ts';
 import { findLocationPatches } from './file-location.ts';
@@ -94,11 +93,9 @@ export class Uploads implements MediaTransfers {
 
   /** Uploads immediately and unencrypted, without waiting for a connection. The caller is responsible for retrying. */
   async uploadNow(file: OutgoingFile): Promise<Attachment> {
-    const { server } = this.#deps;
     const { signal } = new AbortController();
     const stored = this.#prepare({ ...file, plain: true });
-    const uploaded = await this.#uploadWithThumbnail(stored, signal, () => undefined);
-    return toAcceptedAttachment(uploaded, server.connection?.featureLevel);
+    return this.#uploadWithThumbnail(stored, signal, () => undefined);
   }
 
   upload(key: string, events: UploadEvents): void {

@@ -80,7 +80,7 @@ describe('a message with a member lookup', () => {
     assert.deepEqual(listSent(), RESOLVED);
   });
 
-  for (const reason of ['PROTOCOL_UNSUPPORTED', 'BACKEND_UNAVAILABLE'])
+  for (const reason of ['SCOPE_REQUIRED', 'BACKEND_UNAVAILABLE'])
     it(`is sent with the device's guess after ${reason}`, async () => {
       response = { error: { reason } };
       await sendTwo();

@@ -39,7 +39,6 @@ import type { OutboxEffect, OutboxEvent, EncryptResult, SettledSend } from './ou
 import { applyMatches, fetchMatches, listLookups } from './member-lookups.ts';
 import { ENTRIES_MAX, OutboxMachine } from './outbox-machine.ts';
 import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
-import { toAcceptedAttachment } from '../protocol/message-files.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type RefActions, SendRef } from './send-ref.ts';
 import { type ClockRecord, ServerClock } from './server-clock.ts';
@@ -64,7 +63,7 @@ export interface SettledRef extends SettledSend {
 }
 
 export interface OutboxHooks {
-  readonly server: Pick<ServerCalls, 'call'> & { readonly featureLevel?: number };
+  readonly server: Pick<ServerCalls, 'call'>;
   readonly request: (
     entries: readonly OutboxEntry[],
     answered: (entry: OutboxEntry, frame: ServerFrame | undefined) => void,
@@ -560,8 +559,7 @@ export class Outbox {
         (await this.#content.mustEncryptFiles?.(id)) === true ||
         this.machine.entry(key)?.mustEncrypt === true,
       progress: (done) => this.refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
-      done: (files) =>
-        ended(files.map((file) => toAcceptedAttachment(file, this.#hooks.server.featureLevel))),
+      done: ended,
       failed: ended,
     });
   }

@@ -7,9 +7,6 @@ import type { ClientFrame } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxHooks } from './outbox.ts';
 
-/** Older servers reject the field. */
-const KNOWN_SEQUENCE_LEVEL = 11;
-
 export function createTransmitter(
   connection: Connection,
   directs: { withRecipient(entry: OutboxEntry): OutboxEntry },
@@ -24,7 +21,7 @@ export function createTransmitter(
       const { outboxId, clientSeq, after } = number;
       const first = after === 0 ? {} : { after };
       const send = { to, outboxId, clientSeq, ...first, clientMessageId: entry.key, body };
-      const knownSequence = connection.featureLevel >= KNOWN_SEQUENCE_LEVEL && above?.sequence;
+      const knownSequence = above?.sequence;
       frames.push({ send: knownSequence ? { ...send, knownSequence } : send });
       sent.push(entry);
     }

@@ -16,7 +16,7 @@ const BATCH_MS = 20;
  * this interval, so that frequent changes cost little. Users whose presence is watched are refetched at once.
  */
 export const REFRESH_MS = 10_000;
-/** Reports can be lost, and servers before 0.6.0 send none, so every user counts as changed after this many rounds. */
+/** Reports can be lost, so every user counts as changed after this many rounds. */
 const TRACKED_ROUNDS = 90;
 /** The server does not report when a user whom a policy hides becomes visible, so unknown users are requested sooner. */
 const UNKNOWN_ROUNDS = 6;
@@ -80,7 +80,6 @@ export class UserStore implements People {
   #cancelRefresh: (() => void) | undefined;
   #cancelExpiry: (() => void) | undefined;
   #round = 0;
-  #stopSignals: (() => void) | undefined;
 
   constructor(o: UserStoreOptions) {
     this.#store = o.store;
@@ -250,8 +249,6 @@ export class UserStore implements People {
     if (features.includes('contacts')) this.#contacts.read().catch(() => undefined);
     this.#fresh.clear();
     this.#tracked.clear();
-    // Servers before 0.6.0 report no changes.
-    this.#stopSignals ??= this.#host.onSignal(() => this.#tracked.clear());
     for (const [id, cell] of this.#cells)
       if (cell.isWatched || cell.get() === undefined) this.#enqueue(id);
     this.#scheduleRefresh();
@@ -288,8 +285,6 @@ export class UserStore implements People {
   }
 
   stop(): void {
-    this.#stopSignals?.();
-    this.#stopSignals = undefined;
     this.#cancelExpiry?.();
     this.#cancelRefresh?.();
     this.#cancelRefresh = undefined;

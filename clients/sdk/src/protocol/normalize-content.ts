@@ -17,28 +17,3 @@ export function normalizeContent(content: Content): Content {
   const moved = entities === undefined ? {} : { entities: remapRanges(body, entities) };
   return { ...kept, text: { ...text, body: keptBody, ...moved } };
 }
-
-/** A server that lists any of these features also accepts the fields that `omitUnsupported` removes. */
-const WORKSPACE_FEATURES = ['threads', 'channels', 'activity', 'userData', 'customEmoji'];
-
-const isGroupMention = ({ type }: { readonly type: string }): boolean => type === 'mention_group';
-
-/** Removes optional fields that would make an older server reject the whole message. */
-export function omitUnsupported(
-  content: Content,
-  features: ReadonlySet<string> | undefined,
-): Content {
-  const { text } = content;
-  if (features?.has('userGroups') === false && text?.entities?.some(isGroupMention) === true) {
-    const entities = text.entities.filter((entity) => !isGroupMention(entity));
-    return omitUnsupported({ ...content, text: { ...text, entities } }, features);
-  }
-  if (features === undefined || WORKSPACE_FEATURES.some((name) => features.has(name)))
-    return content;
-  const { forwardUserId: _author, ...rest } = content;
-  if (rest.text?.entities === undefined) return rest;
-  const entities = rest.text.entities
-    .filter(({ type }) => type !== 'mention_here' && type !== 'channel')
-    .map(({ language: _language, ...entity }) => entity);
-  return { ...rest, text: { ...rest.text, entities } };
-}

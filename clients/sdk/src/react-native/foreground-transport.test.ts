@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Transport, TransportEvents } from '../connection/transport.ts';
-import type { ClientFrame, Ready } from '../protocol/contract.ts';
+import type { ClientFrame } from '../protocol/contract.ts';
 import { Cell } from '../store.ts';
 import { limitToForeground } from './foreground-transport.ts';
 
@@ -24,14 +24,14 @@ function connect(isInForeground: boolean) {
   const connection = limitToForeground(transport, foreground, sending).open('', events);
   connection.send([{ id: 1, hello: { token: 'token', features: ['hints'] } }]);
   const features = sent.pop()?.hello?.features;
-  const accept = (ready: Ready): void => server?.frames([{ id: 1, ready }]);
+  const accept = (): void => server?.frames([{ id: 1, ready: {} }]);
   return { foreground, sent, connection, features, accept };
 }
 
 describe('a connection that stays open in the background', () => {
   it('reports when the user leaves and returns, and keeps its focus', () => {
     const { foreground, sent, connection, features, accept } = connect(true);
-    accept({ takesBackground: true });
+    accept();
     connection.send([{ focus: FOCUS }]);
     foreground.set(false);
     foreground.set(true);
@@ -47,15 +47,7 @@ describe('a connection that stays open in the background', () => {
     assert.deepEqual(features, ['hints', 'background']);
     foreground.set(true);
     assert.equal(sent.length, 0);
-    accept({ takesBackground: true });
+    accept();
     assert.deepEqual(sent, [{ focus: { conversations: [], users: [], background: false } }]);
-  });
-
-  it('does not send the field to a server that would reject it', () => {
-    const { foreground, sent, accept } = connect(true);
-    accept({});
-    foreground.set(false);
-    foreground.set(true);
-    assert.deepEqual(sent, []);
   });
 });

@@ -24,12 +24,11 @@ export function limitToForeground(
       /** Sent if the user returns. Otherwise, the next connection repeats the receipts and the focus. */
       const withheld: ClientFrame[] = [];
       let focus: NonNullable<ClientFrame['focus']> = { conversations: [], users: [] };
-      /** Older servers reject the field. */
-      let takesBackground = false;
+      let isReady = false;
       let reportedBackground = false;
       const reportBackground = (): void => {
         const background = !foreground.get();
-        if (isClosed || !takesBackground || background === reportedBackground) return;
+        if (isClosed || !isReady || background === reportedBackground) return;
         reportedBackground = background;
         connection?.send([{ focus: { ...focus, background } }]);
       };
@@ -57,7 +56,7 @@ export function limitToForeground(
         ? transport.open(url, {
             opened: () => events.opened(),
             frames(frames) {
-              takesBackground ||= frames.some(({ ready }) => ready?.takesBackground);
+              isReady ||= frames.some(({ ready }) => ready !== undefined);
               reportBackground();
               events.frames(frames);
               queueMicrotask(() => sending.update());

@@ -5,15 +5,14 @@ import type { ServerFrame } from '../protocol/contract.ts';
 
 const GROUP = '11111111-1111-4111-8111-111111111111';
 
-/** A server that supports partial sync. While `page` is set, every list returns it. */
+/** While `page` is set, the server returns it for every list. */
 class PartialFixture extends ClientFixture {
   readonly lists: unknown[] = [];
   readonly methods: string[] = [];
   page: object | undefined;
 
-  constructor(partialSync = true) {
+  constructor() {
     super();
-    this.server.partialSync = partialSync;
     this.server.onRequest = ({ call }) => {
       if (call !== undefined) this.methods.push(call.method);
       if (call?.method !== 'Sync.ListConversations') return undefined;
@@ -73,11 +72,5 @@ describe('a server with unavailable conversations', () => {
     fixture.pushToAll({ unavailable: {} });
     await fixture.advance(100);
     assert.equal(client.connection.get().unavailable, undefined);
-  });
-
-  it('is not sent `allowPartial` if it runs an older version', async () => {
-    const fixture = new PartialFixture(false);
-    await fixture.startDevice(ANA);
-    assert.deepEqual(fixture.lists, [{ pageSize: 30 }]);
   });
 });

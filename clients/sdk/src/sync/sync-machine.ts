@@ -98,7 +98,6 @@ export interface SyncOutcome {
   readonly begunAnew: { readonly conversationId: ConversationId; own: readonly Message[] }[];
   readonly trimmed: { readonly conversationId: ConversationId; readonly span: Span }[];
   readonly removed: ConversationId[];
-  /** Optional, because the leading tab may run an earlier version. */
   deleted?: ConversationId[];
   /** Conversations that must be synced now. */
   readonly syncs: Set<ConversationId>;
@@ -115,7 +114,6 @@ export interface SyncOutcome {
     readonly userId: UserId;
     readonly isTyping: boolean;
   }[];
-  /** Optional, because the leading tab may run an earlier version. */
   previews?: PreviewUpdate[];
   syncToken?: string;
   /** True if the full conversation list must be fetched. */
@@ -171,7 +169,6 @@ export class SyncMachine {
   #needsList = false;
   /** Incremented each time a full list becomes necessary, so that a fetch that started earlier is ignored. */
   #listRound = 0;
-  #canListPartially = false;
   /** Set if the latest list was incomplete. The full list is then still needed. */
   #unlisted: UnavailableConversations | undefined;
   /** The latest `unavailable` frame. The server catches up on these conversations by itself. */
@@ -220,11 +217,6 @@ export class SyncMachine {
 
   get isListOwed(): boolean {
     return this.#needsList;
-  }
-
-  /** Whether the server accepts `allowPartial`. Older servers reject the field. */
-  get canListPartially(): boolean {
-    return this.#canListPartially;
   }
 
   /** Undefined if no conversation is known to be unavailable. */
@@ -336,7 +328,6 @@ export class SyncMachine {
     this.#listRound += 1;
     this.#needsList = false;
     this.#listed = undefined;
-    this.#canListPartially = ready.partialSync === true;
     this.#unlisted = undefined;
     this.#unsynced = undefined;
     if (ready.resumed !== true) this.#requestList(outcome);

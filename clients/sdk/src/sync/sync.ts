@@ -505,7 +505,7 @@ export class Sync {
         {
           // The first page only needs to fill one screen.
           ...(pageToken === '' ? { pageSize: 30 } : { pageSize: 200, pageToken }),
-          ...(this.machine.canListPartially && { allowPartial: true }),
+          allowPartial: true,
         },
       );
       this.push({ is: 'listed', answer, round, pushCount });

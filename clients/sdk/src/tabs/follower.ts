@@ -105,7 +105,7 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     this.#link.send('syncNow', id);
   }
 
-  applySnapshot({ state, logs, sends, pushCount = 0 }: Snapshot): void {
+  applySnapshot({ state, logs, sends, pushCount }: Snapshot): void {
     const { engine, views, directs } = this.#internals;
     this.#internals.getSync().machine.pushCount = pushCount;
     this.#applyLogs(logs);
@@ -142,7 +142,7 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     // The next leader counts from 0.
     this.#internals.getSync().machine.pushCount = 0;
     const { phase, slow, saved } = this.#internals.engine.connection.state.get();
-    const flags = { readOnly: false, passive: false, follower: false };
+    const flags = { readOnly: false, passive: false };
     this.#setConnection({
       ...flags,
       phase: phase === 'offline' ? phase : 'connecting',
@@ -230,7 +230,6 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
       // Before its first connection, the leader may know only the user's ID.
       if (Object.keys(state.user).length > 1) this.#internals.engine.people.upsert([state.user]);
     }
-    connection.featureLevel = state.featureLevel ?? 0;
     this.#encryption.applyState(state);
     this.#setConnection({ ...state.connection, saved: connection.state.get().saved });
   }
@@ -261,7 +260,7 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     this.#internals.loadLogs(logs);
   }
 
-  #applySync({ outcome, logs, messages, pushCount = 0 }: SyncUpdate, isStale: boolean): void {
+  #applySync({ outcome, logs, messages, pushCount }: SyncUpdate, isStale: boolean): void {
     const { engine, views, events } = this.#internals;
     this.#internals.getSync().machine.pushCount = pushCount;
     const batch = new MessageBatch();

@@ -43,7 +43,6 @@ describe('shared tabs (S21)', () => {
 
   it('upload a photo with its thumbnail in both tabs, as for a scheduled message', async () => {
     const profile = new SharedTabsFixture();
-    profile.server.featureLevel = 11;
     profile.server.onRequest = ({ call }) => {
       if (!call?.method?.startsWith('Media.')) return undefined;
       const { mimeType } = call.request as { mimeType?: string };
@@ -260,31 +259,44 @@ describe('shared tabs (S21)', () => {
       assert.deepEqual([host.timerCount, host.listenerCount], [0, 0]);
   });
 
-  it('become passive while a tab of an earlier release has the data, and resume when it closes', async () => {
+  it('become passive while a tab without the `tabs` option has the data, and resume when it closes', async () => {
     const { profile, leader, follower } = await openTwo();
     leader.freeze();
     follower.client.direct(BO).send(textContent('queued'));
     await profile.advance(100);
-    const legacy = await profile.open({ isLegacy: true });
+    const alone = await profile.open({ isAlone: true });
     leader.resume();
-    legacy.client.direct(BO).send(textContent('legacy'));
+    alone.client.direct(BO).send(textContent('alone'));
     await profile.advance(10_000);
     const getPassive = (tabs: Tab[]): boolean[] =>
       tabs.map(({ client }) => client.connection.get().passive);
-    assert.deepEqual(getPassive([leader, follower, legacy]), [true, true, false]);
-    await legacy.client.stop();
+    assert.deepEqual(getPassive([leader, follower, alone]), [true, true, false]);
+    await alone.client.stop();
     await profile.advance(3_000);
     assert.deepEqual(getPassive([leader, follower]), [false, false]);
-    assert.deepEqual(getSent(profile), ['hello', 'legacy', 'queued']);
+    assert.deepEqual(getSent(profile), ['hello', 'alone', 'queued']);
   });
 
-  it('take over from a tab of an earlier release at startup', async () => {
+  it('take over from a tab without the `tabs` option at startup', async () => {
     const profile = new SharedTabsFixture();
-    const legacy = await profile.open({ isLegacy: true });
+    const alone = await profile.open({ isAlone: true });
     const { client } = await profile.open();
     client.direct(BO).send(textContent('new'));
     await profile.advance(1_000);
-    assert.equal(legacy.client.connection.get().passive, true);
+    assert.equal(alone.client.connection.get().passive, true);
+    assert.deepEqual(getSent(profile), ['new']);
+  });
+
+  it('take over from a leader that is too old to follow', async () => {
+    const profile = new SharedTabsFixture();
+    const old = await profile.open();
+    profile.rewrite = (message) => {
+      if (message.is === 'snapshot') Reflect.deleteProperty(message.state, 'featureLevel');
+    };
+    const { client } = await profile.open();
+    client.direct(BO).send(textContent('new'));
+    await profile.advance(1_000);
+    assert.equal(old.client.connection.get().passive, true);
     assert.deepEqual(getSent(profile), ['new']);
   });
 });

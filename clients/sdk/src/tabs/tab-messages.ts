@@ -23,8 +23,8 @@ export type TabFocus = NonNullable<ClientFrame['focus']>;
 
 export interface LeaderState {
   readonly connection: ConnectionState;
-  /** Absent if the leader runs an older version. */
-  readonly featureLevel?: number;
+  /** The server's feature level, which a follower of version 0.7.0 reads. */
+  readonly featureLevel: number;
   readonly user: User;
   readonly deviceId: DeviceId;
   readonly features: ReadonlySet<string> | undefined;
@@ -47,8 +47,8 @@ export interface OutboxChange {
 
 export interface Snapshot {
   readonly is: 'snapshot';
-  /** The leader's `SyncMachine.pushCount`. Absent if the leader runs an earlier version. */
-  readonly pushCount?: number;
+  /** The leader's `SyncMachine.pushCount`. */
+  readonly pushCount: number;
   readonly state: LeaderState;
   readonly logs: readonly LogRecord[];
   readonly sends: readonly MirroredSend[];

@@ -32,7 +32,7 @@ export class TabSession {
   readonly #unsubscribe: () => void;
   /** True while this tab accepts a leader. */
   #wantsLeader = false;
-  /** False once a client that serves no followers, such as a tab of an earlier release, may have taken the data. */
+  /** False once a client that serves no followers, such as a tab without the `tabs` option, may have taken the data. */
   #mayTakeOver = true;
   #isSigningOut = false;
   #isClosed = false;
@@ -156,6 +156,8 @@ export class TabSession {
       case 'signed-out':
         return void this.#onSignOut(message.reason, message);
       case 'snapshot':
+        // A leader without this field is too old to follow, so this tab takes over from it.
+        if (!Object.hasOwn(message.state, 'featureLevel')) return;
         // A former leader can still respond when it wakes up.
         if (this.#wantsLeader && message.term > this.#link.term) void this.#onSnapshot(message);
         return;

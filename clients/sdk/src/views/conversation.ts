@@ -19,7 +19,7 @@ import type {
   SendState,
 } from '../message-interface.ts';
 import type { ConversationId, Message, Reactor, Sequence, UserId } from '../protocol/contract.ts';
-import { normalizeContent, omitUnsupported } from '../protocol/normalize-content.ts';
+import { normalizeContent } from '../protocol/normalize-content.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { chooseReactionForm } from '../../../../core/portable/text/emoji-forms.ts';
 import type { AttachedTimeline, ViewContext } from './view-context.ts';
@@ -174,7 +174,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
         is: 'message',
         content: withFiles(
           applyMessageTimer(
-            this.#normalize(content),
+            normalizeContent(content),
             this.info.get(),
             this.#context.account.features.get(),
           ),
@@ -189,7 +189,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   edit(key: Key, written: Content, draft: SavedDraft = this.draft): MessageRef {
-    const content = cloneJson(this.#normalize(written));
+    const content = cloneJson(normalizeContent(written));
     this.#assertOwner();
     const { outbox } = this.#context;
     const rewritten = outbox.rewrite(key, content, () => draft.take());
@@ -322,8 +322,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     this.#context.setSettings(this.id, {
       notify: notifyOverride ? 'all' : level,
       muteUntilMs: until?.getTime() ?? 0,
-      // Older servers reject this field, so it is sent only when needed.
-      ...((notifyOverride || this.#getLog()?.resource.me?.notifyOverride) && { notifyOverride }),
+      notifyOverride,
     });
   }
 
@@ -536,10 +535,6 @@ export class LiveConversation implements Conversation, TimelineOwner {
       ...(o.after === undefined ? {} : this.#getDependency(o.after)),
     };
     return this.#context.outbox.add(entry, () => o.draft?.take() ?? [], o.files);
-  }
-
-  #normalize(content: Content): Content {
-    return omitUnsupported(normalizeContent(content), this.#context.account.features.get());
   }
 
   #assertOwner(): void {

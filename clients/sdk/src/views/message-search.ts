@@ -26,8 +26,7 @@ export class MessageSearch implements FoundStore {
       kind: query.kind ?? '',
       fromTimeMs: query.after?.getTime() ?? 0,
       untilTimeMs: query.before?.getTime() ?? 0,
-      // Older servers reject the field.
-      ...(query.includeChannels && { includeChannels: true }),
+      includeChannels: query.includeChannels ?? false,
     };
     this.#cell = new Cell<Found>(NOTHING, Object.is, (by) => {
       if (by === 1 && this.get() === NOTHING) void this.more();

@@ -8,7 +8,7 @@ export function applyMessageTimer(
   features: ReadonlySet<string> | undefined,
 ): Content {
   if (messageTimerMs === 0) return content;
-  // A server without this feature rejects a message's own expiry, but still applies an existing timer.
+  // With this feature turned off, the server rejects a message's own expiry, but still applies an existing timer.
   if (features?.has('expiry') === false) return content;
   return { ...content, expireAfterMs: Math.min(content.expireAfterMs || Infinity, messageTimerMs) };
 }

@@ -1,6 +1,5 @@
 /** After a reconnect, one call shows which of the topics that hints announce have changed. */
 import type { Client } from '../client-interface.ts';
-import { getEngine } from '../client.ts';
 import type { MethodRequests, MethodResponses } from '../protocol/methods.ts';
 import { callMethod } from '../protocol/server-calls.ts';
 import { watchHintsAndConnects } from './hints.ts';
@@ -13,15 +12,8 @@ interface SummaryCall {
   readonly response: Promise<AccountSummary | undefined>;
 }
 
-const CHANGE_REPORTS_LEVEL = 12;
-
 /** The calls that have not been sent yet. */
 const nextCalls = new WeakMap<Client, SummaryCall>();
-
-/** Whether the last connection's server has the account summary, and syncs changes to followed threads. */
-export function reportsChanges(client: Client): boolean {
-  return getEngine(client).connection.featureLevel >= CHANGE_REPORTS_LEVEL;
-}
 
 /**
  * Like `watchHints`, but after a reconnect `refresh` receives the server's summary, and can skip the load if its copy
@@ -36,7 +28,7 @@ export function watchTopic(
   let isStopped = false;
   const onConnect = async (): Promise<void> => {
     const connect = ++connects;
-    if (connect === 1 || !reportsChanges(client)) return refresh();
+    if (connect === 1) return refresh();
     const summary = await fetchSummary(client, topic);
     const isLive = client.connection.get().phase === 'live';
     if (!isStopped && isLive && connect === connects) refresh(summary);

@@ -8,7 +8,6 @@ import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
-import { reportsChanges } from './account-summary.ts';
 import { markThreadRead } from './threads.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
 import { callServer } from '../protocol/server-calls.ts';
@@ -109,9 +108,7 @@ class FollowedList implements FollowedThreads {
       this.#isLive = phase === 'live';
       // Only a tab that syncs every conversation itself is certain to see each change.
       this.#mayHaveChanged ||=
-        Boolean(unavailable ?? passive) ||
-        getEngine(client).tabs?.isFollowing === true ||
-        !reportsChanges(client);
+        Boolean(unavailable ?? passive) || getEngine(client).tabs?.isFollowing === true;
       if (!wasLive && (this.#mayHaveChanged || this.#isStale || this.get().failed)) refresh();
     };
     this.#stops = [

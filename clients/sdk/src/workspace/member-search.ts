@@ -2,7 +2,6 @@
 import type { Client } from '../client-interface.ts';
 import { applyMatches, fetchMatches, listLookups } from '../outbox/member-lookups.ts';
 import type { ConversationId, Role, Text, User } from '../protocol/contract.ts';
-import { isPermanentError } from '../protocol/errors.ts';
 import { callServer } from '../protocol/server-calls.ts';
 
 export interface MemberQuery {
@@ -34,11 +33,5 @@ export async function resolveMentions(
 ): Promise<Text> {
   if (listLookups(text).length === 0) return text;
   if (client.conversation(conversationId).info.get().encrypted) return applyMatches(text);
-  try {
-    return applyMatches(text, await fetchMatches(client, conversationId, text));
-  } catch (error) {
-    // Older servers do not have the method.
-    if (isPermanentError(error)) return applyMatches(text);
-    throw error;
-  }
+  return applyMatches(text, await fetchMatches(client, conversationId, text));
 }

@@ -71,11 +71,7 @@ class Parley(BaseClient):
         """Returns a file's decrypted contents. To stream a large file, fetch the `plaintext_url` from `get_file`."""
         url = self.get_file(media_id=media_id, conversation=conversation, sequence=sequence).plaintext_url
         if not url:
-            raise ParleyError(
-                "FILE_UNREADABLE",
-                "the file is not ready, is end-to-end encrypted or has the wrong key, "
-                "or the server is older than 0.5.0",
-            )
+            raise ParleyError("FILE_UNREADABLE", "the file is not ready, is end-to-end encrypted or has the wrong key")
         return self._caller.transport.download(url, self._caller.timeout)
 
     def stream_message(

@@ -23,7 +23,6 @@ _STOP_POLL_INTERVAL = 0.1
 _ASSIGNMENT_TIMEOUT = 5
 # How long a running handler can delay the handover of its shard.
 _HANDOVER_TIMEOUT = 30
-_UPGRADE_CHECK_INTERVAL = 60
 _RENEW_PATH = "/parley.events.v1.TopicsService/Renew"
 
 
@@ -49,8 +48,6 @@ class EventConsumer:
         self._ended = threading.Event()
         self._assignment: pb.Assignment | None = None
         self._assigned_at = 0.0
-        # When to send `read_ahead` again, after an older node has rejected it.
-        self._upgrade_check_at = 0.0
         self._is_paused = False
         self._is_check_due = False
 
@@ -132,16 +129,9 @@ class EventConsumer:
         return not self._is_paused
 
     def _read(self) -> pb.ReadTopicResponse | None:
-        if time.monotonic() >= self._upgrade_check_at:
-            request = pb.ReadTopicRequest(read_ahead=self._describe_read_ahead())
-            request.MergeFrom(self._request)
-            try:
-                return self._call("Read", request, pb.ReadTopicResponse)
-            except ParleyError as error:
-                if error.reason != "UNKNOWN_FIELD" or self._assignment is not None:
-                    raise
-            self._upgrade_check_at = time.monotonic() + _UPGRADE_CHECK_INTERVAL
-        return self._call("Read", self._request, pb.ReadTopicResponse)
+        request = pb.ReadTopicRequest(read_ahead=self._describe_read_ahead())
+        request.MergeFrom(self._request)
+        return self._call("Read", request, pb.ReadTopicResponse)
 
     def _describe_read_ahead(self) -> pb.ReadAhead:
         with self._changed:
@@ -224,7 +214,7 @@ class EventConsumer:
                 self._changed.notify_all()
                 is_busy = self._pages.event_count > 0 or not runner.is_idle
                 is_due = read.member and is_busy and not runner.is_stalled and not self._is_check_due
-            # If renewals fail, as they do before version 0.6.0, another member receives the events too.
+            # If renewals fail, another member receives the events too.
             with contextlib.suppress(ParleyError):
                 if is_due:
                     self._caller.call_once(_RENEW_PATH, request, pb.RenewTopicResponse)

@@ -13,8 +13,8 @@ from .server.v1.server_pb2 import SendTypingRequest
 _PATH = "/parley.server.v1.ServerService/SendTyping"
 _INTERVAL_MIN = 0.1
 _HEARTBEAT = 1.0
-# These errors come from a node that has no previews, and say nothing about the message.
-_UNSUPPORTED = ("FEATURE_DISABLED", "BAD_RESPONSE", "PROTOCOL_UNSUPPORTED")
+# These errors come from a proxy or from a server with previews turned off, and say nothing about the message.
+_UNSUPPORTED = ("FEATURE_DISABLED", "BAD_RESPONSE")
 
 
 class Preview:

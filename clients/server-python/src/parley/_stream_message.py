@@ -1,7 +1,6 @@
 """Shows tokens as a live preview, and then stores them as a message."""
 
 import codecs
-import copy
 import re
 import uuid
 from collections.abc import Iterable
@@ -110,7 +109,7 @@ class MessageStream:
         wait_to_retry = next((one.wait_to_retry for one in reversed(self._progress) if one.wait_to_retry), None)
         while True:
             try:
-                self._result.commits.append(self._send(request))
+                self._result.commits.append(self._caller.call(_SEND_PATH, request, Commit))
                 return
             except ParleyError as error:
                 if error.reason == "IDEMPOTENCY_CONFLICT":
@@ -118,17 +117,6 @@ class MessageStream:
                     return
                 if not (wait_to_retry and wait_to_retry(error)):
                     raise
-
-    def _send(self, request: SendMessageRequest) -> Commit:
-        try:
-            return self._caller.call(_SEND_PATH, request, Commit)
-        except ParleyError as error:
-            if error.reason != "UNKNOWN_FIELD":
-                raise
-        # A node before version 0.6.0 cannot convert Markdown.
-        plain = copy.deepcopy(request)
-        plain.body.message.text.body, plain.markdown = request.markdown, ""
-        return self._caller.call(_SEND_PATH, plain, Commit)
 
     def _get_part_key(self) -> str:
         part = len(self._result.commits)

@@ -56,11 +56,7 @@ export function hasUsedProvider(): boolean {
 function beginSignIn(auth: Auth): ReturnType<Auth['beginProvider']> {
   const returnUrl = location.origin + RETURN_PATH;
   if (!hasUsedProvider() && readSession() === undefined) return auth.beginProvider(returnUrl);
-  return auth.beginProvider(returnUrl, { reauthenticate: true }).catch((error: unknown) => {
-    // During an upgrade, an older node rejects the option.
-    if (getReason(error) === 'UNKNOWN_FIELD') return auth.beginProvider(returnUrl);
-    throw error;
-  });
+  return auth.beginProvider(returnUrl, { reauthenticate: true });
 }
 
 /** Completes the sign-in with the provider's response, which is removed from the URL regardless of the outcome. */

@@ -632,7 +632,6 @@ export type Messages = {
   };
   linkAccountsOnly: string;
   linkNeedsAccount: string;
-  linkNeedsUpgrade: string;
   tooManyGuests: (minutes: number) => string;
   links: string;
   webhooks: string;

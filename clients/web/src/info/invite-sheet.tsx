@@ -30,8 +30,6 @@ type ExpiryOption = keyof typeof TIMES_MS;
 /** 0 means unlimited. */
 const USES = { any: 0, one: 1, ten: 10, hundred: 100 } as const;
 type UsesOption = keyof typeof USES;
-/** The errors for `accountsOnly` from a node whose upgrade is held, and from an older node. */
-const BEFORE_UPGRADE: ReadonlySet<unknown> = new Set(['FEATURE_DISABLED', 'UNKNOWN_FIELD']);
 
 export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactNode {
   const copy = useCopy();
@@ -47,7 +45,7 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
     useCallback(() => listUsableInvites(conversation.invites), [conversation]),
   );
   const { value: links, update: setLinks } = request;
-  const { run, submit, setError, error: problem = request.errorText } = useAction();
+  const { run, submit, error: problem = request.errorText } = useAction();
   const make = submit(async (form) => {
     const usesMax = USES[readField(form, 'uses') as UsesOption];
     const lastsMs = TIMES_MS[readField(form, 'time') as ExpiryOption];
@@ -55,16 +53,7 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
       ...(usesMax === 0 ? {} : { usesMax }),
       ...(lastsMs === 0 ? {} : { expires: new Date(Date.now() + lastsMs) }),
     };
-    const made = await conversation.invites
-      .create({ ...limits, accountsOnly })
-      .catch((error: unknown) => {
-        if (!accountsOnly || !BEFORE_UPGRADE.has(getReason(error))) throw error;
-        // If another rule keeps guests out, an ordinary link is enough.
-        return canAllowGuests
-          ? undefined
-          : conversation.invites.create({ ...limits, accountsOnly: false });
-      });
-    if (made === undefined) return setError(strings.linkNeedsUpgrade);
+    const made = await conversation.invites.create({ ...limits, accountsOnly });
     setLinks((now = []) => [made, ...now]);
     copy(made.link);
   });

@@ -8,7 +8,6 @@ import { cacheLayout, useCachedLayout } from '../layout/layout-cache.ts';
 export function useLayoutChoice(): Layout {
   const stored = useStore(useNotifications()?.settings)?.layout;
   useEffect(() => {
-    // A node of an older version omits the layout, which must not reset it.
     if (stored) cacheLayout(stored);
   }, [stored]);
   return useCachedLayout();

@@ -58,7 +58,7 @@ function useSync(): UserData | undefined {
   const [data, setData] = useState<UserData>();
   useEffect(() => {
     const starting = syncUserData(client, {
-      // An older server rejects the position of an unread mark, but the conversation is still marked.
+      // If the server rejects the position of an unread mark, the conversation is still marked.
       onRejected: ({ reason }, kind) =>
         kind !== 'unread' &&
         showToast(

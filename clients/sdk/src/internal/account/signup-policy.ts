@@ -20,11 +20,7 @@ export interface SignupPolicy {
   readonly signupDomains: readonly string[];
   /** Set while imported accounts wait for their users. */
   readonly hasUnclaimed?: true;
-  /** Set if a sign-up link can also join a group. */
-  readonly hasGroupLinks?: true;
 }
-
-const GROUP_LINKS_LEVEL = 12;
 
 /**
  * The defaults to use if the server does not return its sign-up policy. If a sign-up is then rejected, the error
@@ -40,16 +36,10 @@ export const FALLBACK_POLICY: SignupPolicy = {
 };
 
 export function parsePolicy(meta: unknown): SignupPolicy {
-  const {
-    signup,
-    signIn,
-    features,
-    featureLevel = 0,
-  } = (typeof meta === 'object' && meta !== null ? meta : {}) as {
+  const { signup, signIn, features } = (typeof meta === 'object' && meta !== null ? meta : {}) as {
     readonly signup?: Partial<SignupPolicy>;
     readonly signIn?: Partial<Omit<SignupPolicy, 'provider'>> & { provider?: { name?: string } };
     readonly features?: readonly string[];
-    readonly featureLevel?: number;
   };
   const mode = (['open', 'invite', 'closed'] as const).find((each) => each === signup?.mode);
   if (mode === undefined) return FALLBACK_POLICY;
@@ -65,7 +55,6 @@ export function parsePolicy(meta: unknown): SignupPolicy {
     emails: signIn?.emails === true,
     signupDomains: signIn?.signupDomains ?? [],
     ...(signIn?.hasUnclaimed && { hasUnclaimed: true }),
-    ...(featureLevel >= GROUP_LINKS_LEVEL && { hasGroupLinks: true }),
   };
 }
 

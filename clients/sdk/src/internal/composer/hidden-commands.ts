@@ -5,7 +5,6 @@ import type { Conversation, Draft } from '../../conversation-interface.ts';
 import { clientPermissions } from '../../app-login/permissions.ts';
 import { searchMembers } from '../../workspace/member-search.ts';
 import { getKnownMembers } from '../people/known-members.ts';
-import { lacksMemberSearch } from '../people/suggestions.ts';
 import { type CommandMatch, listBotCommands, listCommands, matchCommand } from './bot-commands.ts';
 
 /** A hidden command stays in the composer until its bot has it, where the user could send it again. */
@@ -32,15 +31,10 @@ export async function fetchHiddenCommand(
   if (known !== undefined || parseCommand(draft.text) === undefined) return known;
   if (!onServer || clientPermissions(client).get().confined) return undefined;
   if (getKnownMembers(client, conversation).length >= memberCount) return undefined;
-  try {
-    const query = { conversationId: conversation.id, botsOnly: true, pageSize: 100 };
-    const { members } = await searchMembers(client, query);
-    const match = matchCommand(draft.text, listBotCommands(members.map(({ user }) => user)));
-    return match?.command.hidden === true ? match : undefined;
-  } catch (error) {
-    if (lacksMemberSearch(error)) return undefined;
-    throw error;
-  }
+  const query = { conversationId: conversation.id, botsOnly: true, pageSize: 100 };
+  const { members } = await searchMembers(client, query);
+  const match = matchCommand(draft.text, listBotCommands(members.map(({ user }) => user)));
+  return match?.command.hidden === true ? match : undefined;
 }
 
 /** Clears the draft once the bot has the command, unless the user has typed anything in the meantime. */

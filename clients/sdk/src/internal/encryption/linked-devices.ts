@@ -36,10 +36,3 @@ export async function listLinkedDevices(
     })
     .sort((a, b) => b.lastUsedMs - a.lastUsedMs);
 }
-
-/** @deprecated A session does not prove that a device still has its keys. Show `listLinkedDevices` to the user. */
-export async function hasOtherLinkedDevice(
-  ...sources: Parameters<typeof listLinkedDevices>
-): Promise<boolean> {
-  return (await listLinkedDevices(...sources)).some(({ isSignedIn }) => isSignedIn);
-}

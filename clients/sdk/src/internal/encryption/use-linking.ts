@@ -38,11 +38,6 @@ export function useLinkedDevices(
   return usePolling(endToEnd && load, () => LINKED_POLL_MS)?.value;
 }
 
-/** @deprecated Use `useLinkedDevices`. */
-export function useHasOtherLinkedDevice(endToEnd: EndToEnd | undefined): boolean | undefined {
-  return useLinkedDevices(endToEnd)?.some(({ isSignedIn }) => isSignedIn);
-}
-
 /** Returns the input of `assessHistoryRisk`, and keeps it up to date. */
 export function useKeySituation(endToEnd: EndToEnd | undefined): KeySituation {
   const state = useStore(endToEnd?.state) ?? { phase: 'off', hasRecovery: false };

@@ -64,17 +64,10 @@ async function findMembers(
       ({ kind, userId }) => kind === 'bot' && !users.some((user) => user.userId === userId),
     );
     return [...users, ...bots];
-  } catch (error) {
-    if (lacksMemberSearch(error) && members.get().items.length === 0)
-      await members.load().catch(() => undefined);
+  } catch {
     // Only known users are suggested.
     return undefined;
   }
-}
-
-/** An older server, or a cluster during an upgrade, can only list the members. */
-export function lacksMemberSearch(error: unknown): boolean {
-  return /^(FEATURE_DISABLED|PROTOCOL_UNSUPPORTED)$/.test(getReason(error));
 }
 
 /** Lists the users and groups that a mention would notify first, so that Enter selects them. */

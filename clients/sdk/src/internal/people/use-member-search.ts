@@ -12,7 +12,6 @@ import {
 import { useClient, useStore } from '../../react.ts';
 import { useEffect, useReducer, useState } from 'react';
 import { isLargeGroup } from './known-members.ts';
-import { lacksMemberSearch } from './suggestions.ts';
 import { useUsers } from './use-users.ts';
 
 export interface ListedMember extends Member {
@@ -21,7 +20,7 @@ export interface ListedMember extends Member {
 
 interface MemberSearch {
   readonly items: readonly ListedMember[];
-  readonly status: 'loading' | 'loaded' | 'failed' | 'unsupported';
+  readonly status: 'loading' | 'loaded' | 'failed';
   readonly reload: () => void;
   readonly showMore?: (() => void) | undefined;
   readonly isPartial?: boolean;
@@ -45,8 +44,7 @@ export function useMemberSearch(
 ): MemberSearch {
   const isLarge = isLargeGroup(useStore(conversation.info));
   const remote = useServerSearch(conversation, query, isLarge);
-  const isLocal = !isLarge || remote.status === 'unsupported';
-  return useLocalSearch(conversation, query, isLocal, getDisplayName) ?? remote;
+  return useLocalSearch(conversation, query, !isLarge, getDisplayName) ?? remote;
 }
 
 function useLocalSearch(
@@ -99,9 +97,8 @@ function useServerSearch(
       const unique = new Map([...items, ...added].map((member) => [member.userId, member]));
       const { nextPageToken } = page;
       return { query, items: [...unique.values()], status: 'loaded', nextPageToken };
-    } catch (error) {
-      const status = lacksMemberSearch(error) ? 'unsupported' : 'failed';
-      return { query, items: isCurrent ? found.items : [], status };
+    } catch {
+      return { query, items: isCurrent ? found.items : [], status: 'failed' };
     }
   };
   useEffect(() => {
