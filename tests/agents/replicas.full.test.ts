@@ -16,10 +16,6 @@ import { installLibraries, type Library } from '../languages/server-libraries/in
 import { ROOT } from '../manual/blocks.ts';
 import { ApplicationsFixture } from '../system/applications/fixture.ts';
 import { openReader } from '../harness/users/preview-reader.ts';
-import { createServiceToken } from '../system/server-api/backend.ts';
-import { ServerUnderTest } from '../harness/server-under-test.ts';
-import { startVersion } from '../upgrade/upgrade-steps.ts';
-import { extractRelease } from '../upgrade/versions.ts';
 import { EXAMPLE, listAnswers, startExampleAgent } from './example-agent.ts';
 import { ReplicaPair } from './replica-pair.ts';
 

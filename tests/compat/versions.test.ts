@@ -18,6 +18,10 @@ const COPIES: readonly (readonly [glob: string, pattern: RegExp])[] = [
   ['{.,clients/*}/package-lock.json', /"name": "@?parley[^"]*",\s+"version": "(.+?)"/g],
   ['{.,clients/*}/package{,-lock}.json', /"@parley\/\w+": "(\d.*?)"/g],
   ['clients/server-python/pyproject.toml', /^version = "(.+?)"/gm],
+  [
+    'clients/{sdk/src/connection,server-*/src{,/parley}}/*.{ts,py}',
+    /["']parley-[a-z-]+\/([\d.]+)/g,
+  ],
   ['deploy/helm/parley/Chart.yaml', /^(?:version|appVersion): (.+)/gm],
   [
     '{README.md,docs/**/*.md,clients/*/README.md,deploy/*.service}',

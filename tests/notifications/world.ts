@@ -18,6 +18,7 @@ import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import type { QueryDescriptor } from '../../broker/service/testing/query-store.ts';
 import { NO_ID } from '../../core/commands/command.ts';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/monitoring/observe.ts';
 import { QUERY } from '../../core/wire/query.ts';
@@ -155,7 +156,7 @@ export class World {
       shardCount: 1,
       hashKey,
       limits: DEFAULT_LIMITS,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL_MAX,
       features: FEATURES.filter((name) => name !== 'presence' && name !== 'encryption'),
       origins: new Origins({ allowed: [], httpPort: () => 8080, log: NOOP_LOGGER }),
     });

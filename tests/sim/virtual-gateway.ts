@@ -1,4 +1,5 @@
 /** A gateway process. It outlives its sockets and Links, and may share a process with its node's store. */
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { isNewerMap, type ClusterMap } from '../../broker/placement/cluster-map.ts';
 import { decodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { FEATURES } from '../../api/methods/features.ts';
@@ -112,7 +113,7 @@ export class VirtualGateway {
       hashKey,
       limits: settings.connection,
       auditShare: settings.auditShare,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL_MAX,
       features: FEATURES,
       origins: new Origins({ allowed: [], httpPort: () => 8080, log: NOOP_LOGGER }),
     });

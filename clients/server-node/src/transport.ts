@@ -69,6 +69,7 @@ export async function sendRequest({ url, token }: Endpoint, attempt: Attempt): P
         authorization: `Bearer ${token}`,
         'content-type': 'application/proto',
         'connect-protocol-version': '1',
+        'user-agent': 'parley-server-node/0.8.0',
         'idempotency-key': attempt.idempotencyKey,
       },
       body: attempt.body,

@@ -289,6 +289,8 @@ interface EncryptedChats {
 
 /** Devices keep their keys but no cache, so each probe downloads and decrypts the whole history. */
 export const encryptedChats: Feature<EncryptedChats> = {
+  // The SDK does not connect to the release that the test starts from.
+  fillsAfterUpgrade: true,
   async fill(world) {
     const sdk = await loadCurrentSdk();
     const [gus, hal] = [new SdkDevice(sdk, world.url), new SdkDevice(sdk, world.url)];

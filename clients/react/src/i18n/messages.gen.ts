@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 661;
+export const MESSAGE_COUNT = 662;
 
 export type Messages = {
   commonPassword: string;
@@ -380,6 +380,7 @@ export type Messages = {
     token: string;
     'token-provider': string;
     'signed-out': string;
+    version: string;
   };
   selectConversation: string;
   sidebar: {

@@ -9,9 +9,17 @@ import type { Reason } from '../../../../core/portable/reasons.ts';
  * - `token`: the server rejected the token as expired or invalid.
  * - `token-provider`: the token callback failed, or returned something other than a token.
  * - `signed-out`: the session has ended.
+ * - `version`: the server or the SDK is too old for the other.
  */
 export type ProblemKind =
-  'offline' | 'unreachable' | 'wrong-url' | 'origin' | 'token' | 'token-provider' | 'signed-out';
+  | 'offline'
+  | 'unreachable'
+  | 'wrong-url'
+  | 'origin'
+  | 'token'
+  | 'token-provider'
+  | 'signed-out'
+  | 'version';
 
 export const SIGNED_OUT = 'the user is signed out of the app; sign in again';
 

@@ -7,6 +7,12 @@ import { Cell, type Store } from '../store.ts';
 import { checkServer, createOfflineError, isDeviceOffline } from './check-server.ts';
 import { ConnectionError, SIGNED_OUT } from './connection-error.ts';
 
+const VERSION_PROBLEMS: Partial<Record<Reason, string>> = {
+  CLIENT_TOO_OLD: 'this version of @parley/sdk is too old for the server: update it',
+  PROTOCOL_UNSUPPORTED:
+    'the server does not support this version of @parley/sdk: upgrade the server to 0.7.0 or later, and finish the upgrade',
+};
+
 const stores = new WeakMap<Client, Store<ConnectionError | undefined>>();
 
 /** The value is undefined while the client is connected, and until an attempt has failed. */
@@ -48,6 +54,8 @@ async function diagnose(
   url: string,
   hasConnected: boolean,
 ): Promise<ConnectionError> {
+  const mismatch = VERSION_PROBLEMS[reason];
+  if (phase === 'stopped' && mismatch) return new ConnectionError('version', reason, mismatch);
   if (phase === 'stopped' && reason !== 'ORIGIN_DENIED')
     return explainSignOut(reason, credentialError);
   if (reason !== 'ORIGIN_DENIED' && isDeviceOffline()) return createOfflineError();

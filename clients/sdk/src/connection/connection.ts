@@ -32,6 +32,10 @@ import type { Transport } from './transport.ts';
 const CALLS_MAX = 48;
 const CALL_MS_MAX = 15_000;
 const READY_WAIT_MS = 10_000;
+/** The feature level of version 0.7.0. The SDK uses everything up to it without checking. */
+const FEATURE_LEVEL_MIN = 12;
+/** Lets a later server reject this version with CLIENT_TOO_OLD. Servers ignore unknown features. */
+const CLIENT_NAME = 'parley-sdk/0.8.0';
 export const LIVE_REFRESH = 'Auth.Refresh';
 
 export interface ConnectionListener {
@@ -343,7 +347,7 @@ export class Connection {
     const hello = {
       token,
       push: 'full' as const,
-      features: ['partialSync', 'hints', 'progress', 'previews'],
+      features: ['partialSync', 'hints', 'progress', 'previews', CLIENT_NAME],
       ...(resume && { resume }),
     };
     this.#socket?.send([{ id: this.#helloId, hello }]);
@@ -370,6 +374,8 @@ export class Connection {
     if (id === this.#helloId && frame.ready !== undefined) {
       const { baseMs = 0, maxMs = 0 } = frame.ready.reconnect ?? {};
       this.featureLevel = frame.ready.featureLevel ?? 0;
+      if (this.featureLevel < FEATURE_LEVEL_MIN)
+        return this.#onRejected({ reason: 'PROTOCOL_UNSUPPORTED' });
       this.#step({ is: 'ready', baseMs, maxMs });
       // Over HTTP, a ping is a request of its own, which can wait for a new connection or for the work budget.
       const isWebSocket = this.#socket?.transport?.name === 'websocket';

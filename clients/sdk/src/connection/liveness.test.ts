@@ -9,7 +9,7 @@ import type { TransportEvents, TransportName } from './transport.ts';
 const ignore = (): void => undefined;
 
 /** Connects to a server that responds only to the hello, unless the test responds for it. */
-async function connect(name: TransportName = 'websocket', progress = true) {
+async function connect(name: TransportName = 'websocket') {
   const host = new FakeHost();
   const sent: ClientFrame[] = [];
   let events: TransportEvents | undefined;
@@ -17,7 +17,7 @@ async function connect(name: TransportName = 'websocket', progress = true) {
   const push = (frame: ServerFrame): void => events?.frames([frame]);
   const send = ([frame = {}]: readonly ClientFrame[]): void => {
     sent.push(frame);
-    const ready = { connectionId: 'con_1', progress };
+    const ready = { connectionId: 'con_1', featureLevel: 12 };
     if (frame.hello) host.after(0, () => push({ id: frame.id ?? 0, ready }));
   };
   const open = (_: string, given: TransportEvents) => {

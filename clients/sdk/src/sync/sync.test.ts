@@ -281,7 +281,7 @@ describe('sync', () => {
     fixture.server.onRequest = (frame) => {
       if (frame.hello?.resume === undefined || !isExpired) return undefined;
       isExpired = false;
-      return { ready: { resumed: false, epoch: 7 } };
+      return { ready: { resumed: false, featureLevel: 12, epoch: 7 } };
     };
     // The handler above responds to the hello, but the connection does not become ready. The next attempt fetches the
     // list.

@@ -97,7 +97,6 @@ describe('owner', () => {
     assert.equal(second.connection.get().phase, 'live');
     const state = first.connection.get();
     assert.equal(state.passive, true);
-    assert.equal(Reflect.get(state, 'follower'), true, 'the former name still tells');
     assert.equal(state.readOnly, true);
     assert.equal(state.phase, 'stopped');
     assert.equal(state.reason, 'REPLACED');

@@ -51,6 +51,7 @@ class Transport:
             "authorization": f"Bearer {self._token}",
             "content-type": "application/proto",
             "connect-protocol-version": "1",
+            "user-agent": "parley-server-python/0.8.0",
             "idempotency-key": idempotency_key,
         }
         deadline = time.monotonic() + timeout

@@ -1,7 +1,7 @@
 /** Single sign-on: the page redirects to the provider, which redirects back with its response. */
 import type { Auth } from '@parley/sdk/auth';
 import type { User } from '@parley/sdk';
-import { getMetadata, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { getMetadata } from '@parley/react/internal/text/reason-text.ts';
 import { readSession, saveUsername } from './session-store.ts';
 import { PENDING_SIGN_IN_KEY, RETURN_PATH } from './provider-return.ts';
 import type { AccountWarning } from './second-account.tsx';

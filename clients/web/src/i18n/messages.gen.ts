@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 838;
+export const MESSAGE_COUNT = 837;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;

@@ -11,7 +11,6 @@ import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { canManage, listUsableInvites, useFamilyGroup, useHasFeature } from '@parley/sdk/internal';
 import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';

@@ -5,7 +5,6 @@ import type { Conversation } from '../../conversation-interface.ts';
 import type { User } from '../../protocol/contract.ts';
 import { type MemberQuery, searchMembers } from '../../workspace/member-search.ts';
 import type { UserGroup } from '../../people/user-groups.ts';
-import { getReason } from '../../protocol/errors.ts';
 import { getTypedName, hasGeneratedUsername } from './typed-user.ts';
 import { foundMembers, getGroupNames, getKnownMembers, isLargeGroup } from './known-members.ts';
 import { foundUserIds, getOutsiders } from './outsiders.ts';
