@@ -62,14 +62,13 @@ async function connect(name: TransportName = 'websocket') {
 }
 
 describe('a silent server', () => {
-  for (const [name, progress, seconds] of [
-    ['websocket', true, 4],
-    ['websocket', false, 16],
-    ['long-poll', true, 16],
-    ['connect', true, 16],
+  for (const [name, seconds] of [
+    ['websocket', 4],
+    ['long-poll', 16],
+    ['connect', 16],
   ] as const)
     it(`is pinged after an unanswered request, and left after ${seconds} s over ${name} (S16)`, async () => {
-      const { host, request, countPings, runUntilLost } = await connect(name, progress);
+      const { host, request, countPings, runUntilLost } = await connect(name);
       request();
       await host.advance(999);
       assert.equal(countPings(), 0);

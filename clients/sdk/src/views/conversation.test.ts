@@ -294,7 +294,10 @@ describe('conversation views', () => {
     await sent.accepted;
     const [there] = fixture.server.direct(ANA, CY).rows;
     const { forwardOf = '', ...rest } = there?.body?.message ?? {};
-    assert.deepEqual(rest, { forwardUserId: dm.rows[1]?.senderUserId, text: { body: 'a plan', entities: [{ type: 'bold', length: 1 }] } });
+    assert.deepEqual(rest, {
+      forwardUserId: BO,
+      text: { body: 'a plan', entities: [{ type: 'bold', length: 1 }] },
+    });
     const raw = decodeId('msg', forwardOf) ?? assert.fail();
     const timeMs = dm.rows[1]?.timeMs ?? 0;
     const conversation = decodeId('cnv', dm.id) ?? assert.fail();
