@@ -1,6 +1,6 @@
 // @requires chromium
 // @covers clients/sdk/src/react-native clients/sdk/src/media clients/sdk/src/e2ee
-/** A browser, the 0.5.0 SDK and the React Native SDK share an encrypted group with files. */
+/** A browser, the released SDK and the React Native SDK share an encrypted group with files. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -18,8 +18,6 @@ import { BrowserFixture } from './browser-fixture.ts';
 import { chooseFiles, createPhoto, sendStaged, waitForImages } from './test-files.ts';
 import { openFromList, pageErrors } from './user-actions.ts';
 
-const RELEASE = '311129c1';
-
 describe('an encrypted group with a browser, a released SDK and a phone', () => {
   const fixture = new BrowserFixture();
   const phone = new NodePhone();
@@ -31,10 +29,10 @@ describe('an encrypted group with a browser, a released SDK and a phone', () => 
   it('exchanges files in every direction', async () => {
     const { url } = fixture.server;
     const { page, username } = await fixture.createUser('web', 'Wendy Browser');
-    const app = await installSdk(getReleasedTarball(RELEASE), phone.folder);
-    const path = join(app, 'node_modules/@parley/sdk/dist/media.js');
+    const app = await installSdk(getReleasedTarball(), phone.folder);
+    const path = join(app, 'node_modules/@parley/sdk/dist/clients/sdk/src/media.js');
     const oldFiles = ((await import(path)) as typeof media).mediaFiles();
-    const sdk = await loadReleasedSdk(RELEASE, phone.folder);
+    const sdk = await loadReleasedSdk(phone.folder);
     const createClient: main.CreateClient = (options) =>
       sdk.createClient({ ...options, media: oldFiles });
     old = await new SdkDevice(Object.assign({}, sdk, { createClient }), url).signUp(

@@ -12,7 +12,6 @@ import { readCachedKeys } from '../../services/accounts/access/key-cache.ts';
 import { AccessTokenIssuer } from '../../services/accounts/identity/sessions/access-tokens.ts';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { getRelease } from '../../tools/releases.ts';
 import {
   exchangeMessages,
   loadCurrentSdk,
@@ -96,7 +95,7 @@ describe('parley key rotate-signing', function () {
   });
 
   it('retires the old key on every running node, while users keep chatting', async () => {
-    const released = await loadReleasedSdk(getRelease('0.5.0').commit, cluster.root);
+    const released = await loadReleasedSdk(cluster.root);
     const bob = await new SdkDevice(await loadCurrentSdk(), edge.url).signUp('bob');
     const cal = await new SdkDevice(released, cluster.node(1).url).signUp('cal');
     devices.push(bob, cal);

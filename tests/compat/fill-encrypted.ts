@@ -1,12 +1,13 @@
 /**
- * `node tests/compat/fill-encrypted.ts <url> <commit>` creates an end-to-end encrypted DM and group using the packed
- * SDK from that commit, and saves the keys to `<commit>/encrypted.json`. The server must be running with
+ * `node tests/compat/fill-encrypted.ts <url>` creates an end-to-end encrypted DM and group using the packed
+ * SDK of the latest release, and saves the keys to `<commit>/encrypted.json`. The server must be running with
  * PARLEY_ENCRYPTION=on.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { LATEST_RELEASE } from '../../tools/releases.ts';
 import {
   SdkDevice,
   exchangeMessages,
@@ -14,9 +15,10 @@ import {
   type EncryptedFixture,
 } from './sdk-device.ts';
 
-const [, , url = '', commit = ''] = process.argv;
+const [, , url = ''] = process.argv;
+const { commit } = LATEST_RELEASE;
 const folder = mkdtempSync(join(tmpdir(), 'parley-fill-'));
-const sdk = await loadReleasedSdk(commit, folder);
+const sdk = await loadReleasedSdk(folder);
 const gus = await new SdkDevice(sdk, url).signUp('released.gus');
 const hal = await new SdkDevice(sdk, url).signUp('released.hal');
 const recoveryCode = await gus.e2ee.newRecoveryCode();

@@ -4,21 +4,16 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { listReleasesSince, type Release } from '../../tools/releases.ts';
+import { LATEST_RELEASE } from '../../tools/releases.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
-/** The React components and the server libraries were first released in 0.4.0. */
-export const RELEASES_WITH_LIBRARIES: readonly Release[] = listReleasesSince('0.4.0');
-
-export function getReleasedTarball(
-  commit: string,
-  library: 'sdk' | 'react' | 'server-node' = 'sdk',
-): string {
-  return fileURLToPath(new URL(`${library}-${commit}.tgz`, import.meta.url));
+export function getReleasedTarball(library: 'sdk' | 'react' | 'server-node' = 'sdk'): string {
+  return fileURLToPath(new URL(`${library}-${LATEST_RELEASE.commit}.tgz`, import.meta.url));
 }
 
-export function getReleasedWheel({ commit, reportedVersion }: Release): string {
+export function getReleasedWheel(): string {
+  const { commit, reportedVersion } = LATEST_RELEASE;
   const path = `${commit}/parley_server-${reportedVersion}-py3-none-any.whl`;
   return fileURLToPath(new URL(path, import.meta.url));
 }
@@ -32,11 +27,11 @@ export async function installSdk(tarball: string, parent: string): Promise<strin
 }
 
 /** Like `installSdk`, but also installs the release's components and React. */
-export async function installReleasedComponents(commit: string, parent: string): Promise<string> {
-  const app = await installSdk(getReleasedTarball(commit), parent);
+export async function installReleasedComponents(parent: string): Promise<string> {
+  const app = await installSdk(getReleasedTarball(), parent);
   await installPackage(app, {
     name: '@parley/react',
-    tarball: getReleasedTarball(commit, 'react'),
+    tarball: getReleasedTarball('react'),
   });
   linkPackages(app, ['react', 'react-dom']);
   return app;

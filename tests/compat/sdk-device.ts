@@ -1,4 +1,4 @@
-/** A user's device, running either the current SDK or a released version. It only uses APIs that have been released. */
+/** A user's device, running either the current SDK or the latest release. It only uses APIs that have been released. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as main from '@parley/sdk';
@@ -38,8 +38,8 @@ export async function loadCurrentSdk(): Promise<Sdk> {
   return Object.assign({}, ...modules) as Sdk;
 }
 
-export async function loadReleasedSdk(commit: string, parent: string): Promise<Sdk> {
-  const file = join(await installSdk(getReleasedTarball(commit), parent), 'sdk.js');
+export async function loadReleasedSdk(parent: string): Promise<Sdk> {
+  const file = join(await installSdk(getReleasedTarball(), parent), 'sdk.js');
   writeFileSync(file, ENTRY_POINTS.map((entry) => `export * from '${entry}';\n`).join(''));
   return (await import(file)) as Sdk;
 }

@@ -4,9 +4,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { RELEASES } from '../../tools/releases.ts';
+import { LATEST_RELEASE, RELEASES } from '../../tools/releases.ts';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { RELEASES_WITH_LIBRARIES } from './packed-sdk.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The server and the Debian package read their version from this file. */
@@ -60,14 +59,14 @@ describe('the table of releases', () => {
     const expected = RELEASES.flatMap(({ commit }) => [
       `${commit}/killed.tar.br`,
       `${commit}/stopped.tar.br`,
-      `sdk-${commit}.tgz`,
     ]);
-    for (const { commit, reportedVersion } of RELEASES_WITH_LIBRARIES)
-      expected.push(
-        `react-${commit}.tgz`,
-        `server-node-${commit}.tgz`,
-        `${commit}/parley_server-${reportedVersion}-py3-none-any.whl`,
-      );
+    const { commit, reportedVersion } = LATEST_RELEASE;
+    expected.push(
+      `sdk-${commit}.tgz`,
+      `react-${commit}.tgz`,
+      `server-node-${commit}.tgz`,
+      `${commit}/parley_server-${reportedVersion}-py3-none-any.whl`,
+    );
     const found = globSync(['*/*.{tar.br,whl}', '*.tgz'], { cwd: join(ROOT, 'tests/compat') });
     assert.deepEqual(found.toSorted(), expected.toSorted());
   });

@@ -8,7 +8,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, it } from 'mocha';
-import { LATEST_RELEASE } from '../../tools/releases.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { describeContract } from './server-libraries/library-contract.ts';
 import { useLibraries } from './server-libraries/library-fixture.ts';
@@ -71,8 +70,7 @@ describe('the server libraries', () => {
 
   describeContract(libraries);
 
-  // server-libraries-earlier.full.test.ts runs these slow tests for the other releases.
-  describeLimits(libraries, [undefined, LATEST_RELEASE]);
+  describeLimits(libraries);
 
   describeRealData(libraries);
 });

@@ -1,4 +1,4 @@
-/** Runs the sweeps and maximums through the current SDK and each released SDK. */
+/** Runs the sweeps and maximums through the current SDK and the latest released SDK. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -10,7 +10,6 @@ import * as media from '@parley/sdk/media';
 import * as node from '@parley/sdk/node';
 import { getEncryptedSize } from '../../clients/sdk/dist/clients/sdk/src/media/file-cipher.js';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { listReleasesSince, RELEASES, type Release } from '../../tools/releases.ts';
 import { getReleasedTarball, installSdk } from '../compat/packed-sdk.ts';
 import type { ServerUnderTest } from '../harness/server-under-test.ts';
 import { assertNamesLimit, checkRows, MESSAGE_MAXIMUMS } from './maximums.ts';
@@ -27,25 +26,18 @@ const WAIT = { timeoutMs: 60_000 };
 
 export function describeSdks(getServer: () => ServerUnderTest): void {
   describe('the current SDK', () => testSdk(getServer));
-  for (const release of RELEASES)
-    describe(`the SDK of ${release.name}`, () => testSdk(getServer, release));
+  describe('the released SDK', () => testSdk(getServer, true));
 }
 
-function testSdk(getServer: () => ServerUnderTest, release?: Release): void {
-  // The first release has neither files nor fallback transports.
-  const isFirst = release === RELEASES[0];
-  const isUpTo050 = release !== undefined && !listReleasesSince('0.6.0').includes(release);
-  const transports: Transport[] = isFirst ? ['websocket'] : ['websocket', 'long-poll', 'connect'];
+function testSdk(getServer: () => ServerUnderTest, isReleased = false): void {
+  const transports: Transport[] = ['websocket', 'long-poll', 'connect'];
   const clients: main.Client[] = [];
   let sdk: Sdk = { ...main, ...auth, ...media, ...node };
 
   before(async () => {
-    if (release === undefined) return;
-    const file = join(
-      await installSdk(getReleasedTarball(release.commit), getServer().root),
-      'sdk.js',
-    );
-    const entries = ['', '/auth', '/node', ...(isFirst ? [] : ['/media'])];
+    if (!isReleased) return;
+    const file = join(await installSdk(getReleasedTarball(), getServer().root), 'sdk.js');
+    const entries = ['', '/auth', '/node', '/media'];
     writeFileSync(file, entries.map((entry) => `export * from '@parley/sdk${entry}';`).join('\n'));
     sdk = (await import(file)) as Sdk;
   });
@@ -58,13 +50,13 @@ function testSdk(getServer: () => ServerUnderTest, release?: Release): void {
       username: randomUUID(),
       password: 'correct horse battery',
     });
-    const files = isFirst ? undefined : sdk.mediaFiles({ shelf: sdk.memoryFiles() });
+    const files = sdk.mediaFiles({ shelf: sdk.memoryFiles() });
     const client = sdk.createClient({
       url,
       credential: account.credential,
       store: sdk.memoryStore(),
       transports: [transport === 'websocket' ? await sdk.nodeWebSocket() : transport],
-      ...(files && { media: files }),
+      media: files,
     });
     clients.push(client);
     await client.start();
@@ -100,17 +92,10 @@ function testSdk(getServer: () => ServerUnderTest, release?: Release): void {
       const send = async (content: object): Promise<unknown> => chat.send(content).accepted;
       await checkRows(MESSAGE_MAXIMUMS, async ([, max, build]) => {
         await send(build(max));
-        // Up to 0.5.0, the SDK keeps only the reason and the metadata of a rejected send.
-        if (isUpTo050)
-          await assert.rejects(send(build(max + 1)), {
-            reason: /^(BAD_TEXT|BAD_FIELD|PAYLOAD_TOO_LARGE)$/,
-          });
-        else await assertNamesLimit(send(build(max + 1)), max);
+        await assertNamesLimit(send(build(max + 1)), max);
       });
     });
   }
-
-  if (isFirst) return;
 
   it('exchanges files on both sides of each threshold, and fails above the maximum', async () => {
     const { chat, receive, files } = await openChat('websocket');
@@ -120,15 +105,11 @@ function testSdk(getServer: () => ServerUnderTest, release?: Release): void {
     for (const [index, size] of listSizes('file').entries()) {
       const bytes = createBytes(size);
       const accepted = await send(bytes);
-      // Up to 0.5.0, the SDK fails if the place has other fields.
-      const { conversationId, sequence } = accepted;
-      const place = isUpTo050 ? { conversationId, sequence } : accepted;
       const attachment = (await receive(index + 1))[index]?.attachments?.[0] ?? assert.fail();
-      const blob = (await files?.open(attachment, place)) ?? assert.fail();
+      const blob = await files.open(attachment, accepted);
       assert.ok(bytes.equals(await blob.bytes()), `the file of ${size} bytes changed`);
     }
     const tooLarge = send(Buffer.alloc(PLAINTEXT_BYTES_MAX + 1));
-    if (isUpTo050) await assert.rejects(tooLarge, { reason: 'PAYLOAD_TOO_LARGE' });
-    else await assertNamesLimit(tooLarge, FILE_BYTES_MAX);
+    await assertNamesLimit(tooLarge, FILE_BYTES_MAX);
   });
 }

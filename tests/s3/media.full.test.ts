@@ -231,7 +231,7 @@ function testFiles(product: S3Product): void {
   });
 
   it('accepts an upload from the released SDK', async () => {
-    const cwd = await installSdk(getReleasedTarball('aff3c3ec'), server.root);
+    const cwd = await installSdk(getReleasedTarball(), server.root);
     const keys = await store.listKeys();
     const program = ['--input-type=module', '-e', SDK_UPLOAD, server.url, bob.userId];
     await promisify(execFile)(process.execPath, program, { cwd });

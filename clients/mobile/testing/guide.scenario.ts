@@ -7,7 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { pathToFileURL, URL } from 'node:url';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from '@jest/globals';
+import { brotliDecompressSync } from 'node:zlib';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, jest } from '@jest/globals';
 import type { Conversation, MessageRow, Timeline } from '@parley/sdk';
 import type * as Sdk from '@parley/sdk/react-native';
 import type {
@@ -32,6 +33,16 @@ type Guide = typeof Sdk & {
   ): Promise<{ accepted: Promise<unknown> }>;
   openFirstFile(files: Sdk.NativeFiles, chat: Conversation, row: MessageRow): Promise<string>;
 };
+
+/** The files and the keychain of a phone. */
+interface StoredPhone {
+  readonly timeMs: number;
+  readonly keychain: readonly [string, string][];
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** Jest runs in the app's folder. */
+const RELEASED_PHONE = '../../tests/compat/7215239b/phone.json.br';
 
 const backend = createServer((request, response) => {
   json(request)
@@ -323,36 +334,26 @@ it("keeps a password user's unsent data after the session ends, and hides it fro
   await signInAndGreet('fay', /^From fay1$/);
 });
 
-it('opens the session, the outbox and a queued encrypted photo of the 0.4.0 app', async () => {
-  async function openNotes(account: Sdk.PasswordAccount) {
-    const { client, media, files } = await loadSession(account);
-    const notes = client.direct(client.me.get().userId);
-    return { media, files, notes, timeline: notes.timeline('latest') };
+it('opens the session, the cache, the outbox and a queued photo of the 0.4.0 app', async () => {
+  const stored = JSON.parse(
+    String(brotliDecompressSync(readFileSync(RELEASED_PHONE))),
+  ) as StoredPhone;
+  for (const [file, base64] of Object.entries(stored.files))
+    writeFileSync(join(phone.folder, file), base64, 'base64');
+  phone.states.set('keychain', new Map(stored.keychain));
+  // An unsent message fails after a day, so the clock returns to the time of the recording.
+  const now = Date.now;
+  const ageMs = now() - stored.timeMs;
+  const clock = jest.spyOn(Date, 'now').mockImplementation(() => now() - ageMs);
+  try {
+    phone.goOffline();
+    await phone.launch({ entry: '../src/account/account.ts' });
+    const { client, files = assert.fail() } = await loadSession(phone.account);
+    const timeline = client.direct(client.me.get().userId).timeline('latest');
+    await waitForRows(timeline, /^Earlier.*,Tunnelqueued,Photo/);
+    const [uri = ''] = await files.waiting(readRows(timeline)[2]?.key ?? '');
+    expect(readFileSync(new URL(uri), 'utf8')).toBe('pixels');
+  } finally {
+    clock.mockRestore();
   }
-  const released = await shop.extractReleasedApp();
-  await phone.launch({ entry: released });
-  const account = new (loadModule<{ Account: new () => Sdk.PasswordAccount }>(released).Account)();
-  const password = await shop.createStaff('dan');
-  await (await account.chooseServer(shop.url)).logIn({ username: 'dan', password });
-  const old = await openNotes(account);
-  await old.notes.send({ text: { body: 'Earlier' } }).accepted;
-  phone.goOffline();
-  old.notes.send({ text: { body: 'Tunnel' } });
-  old.notes.send(
-    { text: { body: 'Photo' } },
-    { files: [{ name: 'a.jpg', blob: new Blob(['pixels']) }] },
-  );
-  await waitForRows(old.timeline, /Tunnelqueued,Photo(queued|uploading)/);
-  const key = readRows(old.timeline)[2]?.key ?? '';
-  await until(async () => (await old.media?.waiting(key))?.length === 1);
-
-  await phone.launch({ entry: '../src/account/account.ts' });
-  const { files = assert.fail(), notes, timeline } = await openNotes(phone.account);
-  await waitForRows(timeline, /^Earlier.*,Tunnelqueued,Photo/);
-  goOnline();
-  await waitForRows(timeline, /^Earlier1,Tunnel2,Photo3$/);
-  const file = readRows(timeline)[2]?.content?.attachments?.[0] ?? assert.fail();
-  rmSync(join(phone.folder, 'Caches'), { recursive: true });
-  const uri = await files.open(file, { conversationId: notes.id, sequence: 3 });
-  expect([Boolean(file.key), readFileSync(new URL(uri), 'utf8')]).toEqual([true, 'pixels']);
 });

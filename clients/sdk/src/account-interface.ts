@@ -70,7 +70,7 @@ export type ContactState = 'friend' | 'blocked';
 export interface People {
   /** Returns the cached user, and fetches the user if not already cached. */
   get(id: UserId): Store<User | undefined>;
-  /** Omits disabled accounts unless you set `includeDisabled`, which needs server 0.6.0 or later. */
+  /** Omits disabled accounts unless you set `includeDisabled`. */
   search(text: string, options?: { readonly includeDisabled?: boolean }): Promise<readonly User[]>;
   /** This user's friends and blocked users. The list is synced across devices and is not visible to other users. */
   readonly contacts: Store<ReadonlyMap<UserId, ContactState>>;

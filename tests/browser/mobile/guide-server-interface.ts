@@ -18,7 +18,5 @@ export interface GuideServer {
   createExpiredToken(user: string): Promise<string>;
   /** Returns the app's main file, which exports all of the guide's code. */
   createGuideApp(backendUrl: string): Promise<string>;
-  /** Returns a file that exports the 0.4.0 app's `Account` class. */
-  extractReleasedApp(): Promise<string>;
   stop(): Promise<void>;
 }

@@ -1,16 +1,15 @@
-/** The server for the mobile app's `guide.scenario.ts`, and the apps that it runs, each with a packed SDK. */
+/** The server for the mobile app's `guide.scenario.ts`, and the app that it runs with the packed SDK. */
 import { execSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SignJWT } from 'jose';
-import { getReleasedTarball, installSdk } from '../../compat/packed-sdk.ts';
+import { installSdk } from '../../compat/packed-sdk.ts';
 import { ROOT } from '../../manual/blocks.ts';
 import { ApplicationsFixture, TestUser } from '../../system/applications/fixture.ts';
 import { GUIDE_FILES } from './expo-project.ts';
 import type { GuideServer } from './guide-server-interface.ts';
 
-const RELEASE = '7215239b';
 const JWT = { issuer: 'shop', audience: 'parley', secret: 's'.repeat(40) };
 const ENTRY = `
 import { registerRootComponent } from 'expo';
@@ -50,7 +49,6 @@ export async function startGuideServer(): Promise<GuideServer> {
         .setExpirationTime('1 hour ago')
         .sign(Buffer.from(JWT.secret)),
     createGuideApp: (backend) => createGuideApp(folder, { server: url, backend }),
-    extractReleasedApp: () => extractReleasedApp(folder),
     async stop() {
       await parley.stop();
       rmSync(folder, { recursive: true });
@@ -77,12 +75,4 @@ async function createGuideApp(
   const module = 'modules/parley-device';
   cpSync(join(ROOT, 'clients/mobile', module), join(project, module), { recursive: true });
   return join(project, 'main.ts');
-}
-
-async function extractReleasedApp(folder: string): Promise<string> {
-  const project = await installSdk(getReleasedTarball(RELEASE), folder);
-  execSync(`git archive ${RELEASE}:clients/mobile/src | tar -xC ${project}`, { cwd: ROOT });
-  const entry = join(project, 'entry.ts');
-  writeFileSync(entry, "import './platform/globals.ts'; export * from './account/session.ts';");
-  return entry;
 }

@@ -1,4 +1,3 @@
-// @requires git-history
 // @lock mobile-app
 // @no-rerun
 // @covers clients/sdk/src/react-native clients/sdk/src/app-login clients/mobile/src/account clients/mobile/testing/guide docs/build/react-native

@@ -3,12 +3,8 @@ import { execFile } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Release } from '../../../tools/releases.ts';
-import {
-  getReleasedTarball,
-  getReleasedWheel,
-  RELEASES_WITH_LIBRARIES,
-} from '../../compat/packed-sdk.ts';
+import { LATEST_RELEASE, type Release } from '../../../tools/releases.ts';
+import { getReleasedTarball, getReleasedWheel } from '../../compat/packed-sdk.ts';
 import { ROOT } from '../../manual/blocks.ts';
 
 export interface Library {
@@ -27,20 +23,13 @@ const AUTH = `from types import SimpleNamespace
 def get_signed_in_user(request): return SimpleNamespace(id="dora", name="Dora")
 `;
 
-export async function installLibraries(
-  cwd: string,
-  releases: readonly Release[] = RELEASES_WITH_LIBRARIES,
-): Promise<Library[]> {
+export async function installLibraries(cwd: string): Promise<Library[]> {
   const [tarball, wheel] = await Promise.all([packTarball(cwd), buildWheel(cwd)]);
   const libraries: Library[] = [];
-  for (const release of [undefined, ...releases])
+  for (const release of [undefined, LATEST_RELEASE])
     libraries.push(
-      await installNode(
-        cwd,
-        release ? getReleasedTarball(release.commit, 'server-node') : tarball,
-        release,
-      ),
-      await installPython(cwd, release ? getReleasedWheel(release) : wheel, release),
+      await installNode(cwd, release ? getReleasedTarball('server-node') : tarball, release),
+      await installPython(cwd, release ? getReleasedWheel() : wheel, release),
     );
   return libraries;
 }

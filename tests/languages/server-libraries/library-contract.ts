@@ -110,9 +110,7 @@ export function describeContract(libraries: Libraries): void {
       }));
 
     it('downloads a file decrypted, and reports a wrong key', () =>
-      libraries.runEach(async ({ library, backend, start }) => {
-        // This method was added in 0.5.0.
-        if (library.release?.name === '0.4.0') return;
+      libraries.runEach(async ({ backend, start }) => {
         await createGroup(backend, 'files');
         const { bytes, key } = await encryptFile(Buffer.of(0, 255, 128));
         const { mediaId } = await backend.call('POST files', { data: bytes.toString('base64') });
@@ -244,8 +242,7 @@ export function describeContract(libraries: Libraries): void {
       }));
 
     it('repeats a call that a vanished host never answers', () =>
-      libraries.runEach(async ({ library, proxy, backend, start }) => {
-        if (library.release) return;
+      libraries.runEach(async ({ proxy, backend, start }) => {
         await createGroup(backend, 'silent');
         proxy.steps = [(_response, forward) => forward()];
         const message = { conversation: 'silent', text: 'once' };
@@ -322,8 +319,7 @@ export function describeContract(libraries: Libraries): void {
       }));
 
     it('reports a proxy’s size limit and a Connect error without blaming the URL', () =>
-      libraries.runEach(async ({ library, proxy, start }) => {
-        if (library.release) return;
+      libraries.runEach(async ({ proxy, start }) => {
         const sendJson = (status: number, code: string) => (response: ServerResponse) =>
           response
             .writeHead(status, { 'content-type': 'application/json' })
@@ -463,8 +459,7 @@ export function describeContract(libraries: Libraries): void {
 
   describe('in the shared cases, each library', () => {
     it('accepts the same URLs, tokens and call options', () =>
-      libraries.runEach(async ({ library, proxy, token, start }) => {
-        if (library.release) return;
+      libraries.runEach(async ({ proxy, token, start }) => {
         const results = [];
         for (const each of CASES.options) {
           const { reason } = await start(
@@ -482,8 +477,7 @@ export function describeContract(libraries: Libraries): void {
       }));
 
     it('accepts the same signing secrets and timestamps', () =>
-      libraries.runEach(async ({ library, start }) => {
-        if (library.release) return;
+      libraries.runEach(async ({ start }) => {
         const now = String(Math.floor(Date.now() / 1000));
         const cases = CASES.signatures.map(({ secret, timestamp = 'NOW' }) =>
           sign({}, timestamp.replace('NOW', now), secret),
@@ -495,8 +489,7 @@ export function describeContract(libraries: Libraries): void {
       }));
 
     it('removes the same characters from streamed tokens', () =>
-      libraries.runEach(async ({ library, backend, start }) => {
-        if (library.release) return;
+      libraries.runEach(async ({ backend, start }) => {
         const conversation = 'streamed-tokens';
         await createGroup(backend, conversation);
         for (const { tokens } of CASES.streamedTokens)

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before } from 'mocha';
-import type { Release } from '../../../tools/releases.ts';
 import type { Call } from '../../limits/backend-sweeps.ts';
 import { ApplicationsFixture } from '../../system/applications/fixture.ts';
 import type { Backend } from '../../system/server-api/backend.ts';
@@ -73,7 +72,7 @@ export class Libraries {
 }
 
 /** Call this inside `describe`. */
-export function useLibraries(releases?: readonly Release[]): Libraries {
+export function useLibraries(): Libraries {
   const libraries = new Libraries();
   const { subjects } = libraries;
   const folder = mkdtempSync(join(tmpdir(), 'parley-libraries-'));
@@ -81,7 +80,7 @@ export function useLibraries(releases?: readonly Release[]): Libraries {
 
   before(async () => {
     // Packing can reinstall the checkout's dependencies, so the server starts afterward.
-    const installed = await installLibraries(folder, releases);
+    const installed = await installLibraries(folder);
     fixture = await ApplicationsFixture.start({ PARLEY_RATE_LIMITS: 'on' });
     const { token } = await fixture.openBuiltIn();
     for (const library of installed) subjects.push(await createSubject(fixture, library, token));

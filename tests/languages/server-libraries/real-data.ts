@@ -57,7 +57,7 @@ export function describeRealData(libraries: Libraries): void {
         { name: 'IMG_0042.jpg', mimeType: 'application/octet-stream', bytes: photo },
         { name: 'Rechnung März.pdf', mimeType: 'application/pdf', bytes: await createPdf(6) },
       ];
-      await libraries.runEach(async ({ library, server, call }) => {
+      await libraries.runEach(async ({ server, call }) => {
         const conversation = await createGroup(call);
         for (const { bytes, ...file } of files) {
           assert.ok(bytes.length > 3 * MIB, `${file.name} has only ${bytes.length} bytes`);
@@ -77,11 +77,10 @@ export function describeRealData(libraries: Libraries): void {
             sequence,
           });
           assert.partialDeepStrictEqual(message.content, body);
-          if (library.release?.name !== '0.4.0')
-            assert.ok(
-              (await call('downloadFile', { mediaId, conversation, sequence })) ===
-                stored.toString('base64'),
-            );
+          assert.ok(
+            (await call('downloadFile', { mediaId, conversation, sequence })) ===
+              stored.toString('base64'),
+          );
         }
       });
     });

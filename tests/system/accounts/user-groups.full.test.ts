@@ -300,7 +300,7 @@ describe('user groups', () => {
       const join = (name: string, version = sdk): Promise<SdkDevice> =>
         new SdkDevice(version, server.url).signUp(`${name}-${isEncrypted}`);
       const [author, reader] = [await join('author'), await join('reader')];
-      const old = await join('old', await loadReleasedSdk('e89b1c86', server.root));
+      const old = await join('old', await loadReleasedSdk(server.root));
       try {
         const group = await createUserGroup([author, reader, dee]);
         assert.equal((await listUserGroups(reader.client, [group]))[0]?.userIds?.length, 3);

@@ -266,10 +266,10 @@ describe('spam protection', () => {
     await bot.create(fixture.listIds(0));
   });
 
-  for (const version of ['current', '7215239b', 'e89b1c86'])
+  for (const version of ['current', 'released'])
     it(`fails only the rejected message in the outbox of the ${version} SDK`, async () => {
       const { url, root } = fixture.server;
-      const sdk = await (version === 'current' ? loadCurrentSdk() : loadReleasedSdk(version, root));
+      const sdk = await (version === 'current' ? loadCurrentSdk() : loadReleasedSdk(root));
       const device = await new SdkDevice(sdk, url).signUp(`sdk-${version}`);
       try {
         const { client } = device;

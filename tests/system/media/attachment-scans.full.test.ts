@@ -9,7 +9,6 @@ import { promisify } from 'node:util';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { RELEASES } from '../../../tools/releases.ts';
 import { getReleasedTarball, installSdk } from '../../compat/packed-sdk.ts';
 import { ROOT } from '../../manual/blocks.ts';
 import { BrokerClient } from '../applications/broker-client.ts';
@@ -161,12 +160,11 @@ describe('attachments that a client encrypted', () => {
   });
   after(() => server.remove());
 
-  // The SDK of 0.1.0 cannot send files.
-  for (const { commit } of [...RELEASES.slice(1), { commit: 'current' }])
-    it(`are scanned when the ${commit} SDK sends them, or forwards them out of an encrypted chat`, async () => {
+  for (const version of ['released', 'current'])
+    it(`are scanned when the ${version} SDK sends them, or forwards them out of an encrypted chat`, async () => {
       const cwd =
-        commit === 'current' ? ROOT : await installSdk(getReleasedTarball(commit), server.root);
-      const args = ['--input-type=module', '-e', SDK_SCRIPT, server.url, `u${commit}`, bob.userId];
+        version === 'current' ? ROOT : await installSdk(getReleasedTarball(), server.root);
+      const args = ['--input-type=module', '-e', SDK_SCRIPT, server.url, `u${version}`, bob.userId];
       writeFileSync(toPath('slow'), '');
       const run = promisify(execFile)(process.execPath, args, { cwd, timeout: WAIT.timeoutMs });
       await waitFor(

@@ -1,4 +1,4 @@
-/** The thumbnail tests of media.full.test.ts, which send photos with the current SDK and read them with 0.5.0 too. */
+/** The thumbnail tests of media.full.test.ts, which send photos with the current SDK and read them with the released SDK too. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -104,19 +104,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
         await assertDeletedTogether(ana, photo);
       });
 
-    it('do not keep 0.5.0 from showing and forwarding a photo', async () => {
-      const chat = createGroup(ana, old);
-      await chat.send({}, { files: [FILE] }).accepted;
-      const shown = await readPhoto(old, chat.id);
-      assert.deepEqual(await toBytes(old.media.open(shown.photo, shown.place)), PHOTO);
-      const target = createGroup(old, bo);
-      await forward(old, chat.id, target);
-      const { row, photo, place } = await readPhoto(bo, target.id);
-      assert.equal(row.content?.forwardUserId, ana.userId);
-      assert.deepEqual(await toBytes(bo.media.thumbnail(photo, place)), THUMBNAIL);
-    });
-
-    it('fit into an encrypted message with ten photos, which 0.5.0 can show and forward', async () => {
+    it('fit into an encrypted message with ten photos, which the released SDK can show and forward', async () => {
       const members = [bo.userId, old.userId];
       const encrypted = ana.client.encrypted ?? assert.fail();
       const chat = encrypted.createGroup({ name: 'Secret', members });
@@ -128,7 +116,7 @@ export function describeThumbnails(server: ServerUnderTest): void {
       const target = createGroup(old, bo);
       await forward(old, chat.id, target);
       const copy = await readPhoto(bo, target.id);
-      assert.deepEqual(await toBytes(bo.media.thumbnail(copy.photo, copy.place)), PHOTO);
+      assert.deepEqual(await toBytes(bo.media.thumbnail(copy.photo, copy.place)), THUMBNAIL);
     });
   });
 }
@@ -146,7 +134,7 @@ async function loadCurrent(): Promise<SdkWithMedia> {
 }
 
 async function loadReleased({ root }: ServerUnderTest): Promise<SdkWithMedia> {
-  const file = join(await installSdk(getReleasedTarball('311129c1'), root), 'sdk.js');
+  const file = join(await installSdk(getReleasedTarball(), root), 'sdk.js');
   const entries = ['', '/auth', '/e2ee', '/media'];
   writeFileSync(file, entries.map((entry) => `export * from '@parley/sdk${entry}';\n`).join(''));
   return (await import(file)) as SdkWithMedia;

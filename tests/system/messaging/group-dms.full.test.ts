@@ -196,11 +196,7 @@ describe('group DMs', () => {
 
   it('work between current and released clients, also encrypted and after leaving', async () => {
     const { url, root } = fixture.server;
-    const [current, released] = await Promise.all([
-      loadCurrentSdk(),
-      // Version 0.3.0 has no group DMs.
-      loadReleasedSdk('e89b1c86', root),
-    ]);
+    const [current, released] = await Promise.all([loadCurrentSdk(), loadReleasedSdk(root)]);
     const [ann, bob, cid] = await Promise.all([
       new SdkDevice(current, url).signUp('ann6'),
       new SdkDevice(released, url).signUp('bob6'),
@@ -210,8 +206,6 @@ describe('group DMs', () => {
     const conversation = await ann.client.openGroupDm([bob.userId, cid.userId]);
     const { id, info } = conversation;
     let texts = await exchangeMessages(id, [ann, bob]);
-    const { kind, name, canAdd } = bob.client.conversation(id).info.get();
-    assert.deepEqual([kind, name, canAdd], ['group', 'ann6, bob6, cid6', false]);
     await waitFor(() => info.get().name === 'bob6, cid6', 'the names of the other members');
     await cid.e2ee.enable(id);
     texts = await exchangeMessages(id, [ann, bob], texts);

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import * as threadsPb from '../../../proto/gen/parley/client/v1/threads_pb.ts';
-import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../../compat/sdk-device.ts';
+import { loadCurrentSdk, SdkDevice } from '../../compat/sdk-device.ts';
 import { RestUser, type Json } from '../../harness/users/rest-user.ts';
 import { searchIndexed } from '../search/search-indexing.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
@@ -137,37 +137,14 @@ describe('threads on a server', () => {
     );
   });
 
-  it('appear inline in a released SDK, whose unread count returns to zero', async () => {
-    const sdk = await loadReleasedSdk('aff3c3ec', server.root);
-    const old = await new SdkDevice(sdk, server.url).signUp('old');
-    try {
-      const id = await createThread(ana, { members: [bo.userId, old.userId] });
-      await old.expectTexts(id, ['Root']);
-      // The mention makes the user a follower, so the device also receives thread updates.
-      const entities = [{ type: 'mention', offset: 0, length: 4, userId: old.userId }];
-      await reply(id, '', { text: { body: '@old', entities }, replyTo: ROOT });
-      const last = await reply(id, 'b');
-      await old.expectTexts(id, ['Root', '@old', 'b']);
-      assert.ok(old.client.unread.get().messages > 0);
-      old.client.conversation(id).markRead(last);
-      await waitFor(() => old.client.unread.get().messages === 0, 'no unread messages');
-    } finally {
-      await old.stop();
-    }
-  });
-
-  it('count encrypted replies, which a released SDK decrypts', async () => {
-    const old = await new SdkDevice(
-      await loadReleasedSdk('aff3c3ec', server.root),
-      server.url,
-    ).signUp('eve');
+  it('count encrypted replies', async () => {
+    const peer = await new SdkDevice(await loadCurrentSdk(), server.url).signUp('eve');
     const current = await new SdkDevice(await loadCurrentSdk(), server.url).signUp('fay');
     try {
-      const chat = current.client.direct(old.userId);
+      const chat = current.client.direct(peer.userId);
       const { conversationId, sequence: root } = await chat.send({ text: { body: 'Root' } })
         .accepted;
       await chat.send({ text: { body: 'Reply' }, threadRoot: root }).accepted;
-      await old.expectTexts(conversationId, ['Root', 'Reply']);
       const json = await current.client.call('Threads.Get', { conversationId, root });
       const page = getCodec(threadsPb.GetThreadResponseSchema).fromJson(json);
       assert.deepEqual(
@@ -175,7 +152,7 @@ describe('threads on a server', () => {
         [1, root],
       );
     } finally {
-      await Promise.all([old.stop(), current.stop()]);
+      await Promise.all([peer.stop(), current.stop()]);
     }
   });
 });

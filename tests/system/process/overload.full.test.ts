@@ -94,7 +94,7 @@ describe('a server at its open-file limit', () => {
     return assert.fail('the server rejects no client');
   }
 
-  for (const version of ['current', '0.6.0'])
+  for (const version of ['current', 'released'])
     it(`lets the ${version} SDK retry and connect with a WebSocket`, async () => {
       const sdk = version === 'current' ? currentSdk : await importReleasedSdk();
       const seen = await startRejected(sdk);
@@ -106,7 +106,9 @@ describe('a server at its open-file limit', () => {
     });
 
   async function importReleasedSdk(): Promise<typeof currentSdk> {
-    const app = await installSdk(getReleasedTarball('7e7c517a'), server.root);
-    return (await import(join(app, 'node_modules/@parley/sdk/dist/index.js'))) as typeof currentSdk;
+    const app = await installSdk(getReleasedTarball(), server.root);
+    return (await import(
+      join(app, 'node_modules/@parley/sdk/dist/clients/sdk/src/index.js')
+    )) as typeof currentSdk;
   }
 });

@@ -3,15 +3,15 @@
 // @no-rerun
 /** Attachments in the React Native SDK, with real SQLite, real files and a real server. */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import type { Conversation } from '@parley/sdk';
 import * as native from '@parley/sdk/react-native';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { getReleasedTarball, installSdk } from '../../compat/packed-sdk.ts';
 import { useSharedServer } from '../conformance/shared-server.ts';
 import { FaultyProxy } from '../../harness/peers/faulty-proxy.ts';
 import { findRow, type FoundRow, type NodePhone, type PhoneOptions } from './node-phone.ts';
@@ -212,18 +212,27 @@ describe('files in React Native', () => {
   });
 
   it('finishes an upload that 0.5.0 queued, and removes its base64 row', async () => {
-    const app = await installSdk(getReleasedTarball('311129c1'), ana.folder);
-    const path = join(app, 'node_modules/@parley/sdk/dist/react-native/password-account.js');
-    const released = (await import(path)) as typeof native;
     const bytes = randomBytes(1.5 * MIB);
     const ReactNativeBlob = Blob;
     await goOffline(ana);
-    await ana.launch({ files: true }, released);
+    await ana.launch({ files: true });
     const files = [{ name: 'old.pdf', blob: new Blob([bytes], { type: 'application/pdf' }) }];
     const { key } = getChat(ana, bo).send({}, { files });
     await ana.session.media?.waiting(key);
     await ana.quit();
-    rmSync(app, { recursive: true });
+    // This is the row as 0.5.0 wrote it.
+    const row = {
+      name: 'old.pdf',
+      requestId: randomUUID(),
+      base64: bytes.toString('base64'),
+      type: 'application/pdf',
+      key: [1, 20, ...randomBytes(39)],
+    };
+    {
+      using items = new DatabaseSync(join(ana.folder, 'parley-items.db'));
+      const update = items.prepare('update items set value = ? where key = ?');
+      assert.equal(update.run(JSON.stringify([row]), `files/${key}`).changes, 1);
+    }
     const base64 = bytes.toString('base64', 0, 30);
     assert.ok(ana.hasOnDisk(base64));
 

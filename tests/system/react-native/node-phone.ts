@@ -106,12 +106,12 @@ export class NodePhone {
     return this.session.client.me.get().userId;
   }
 
-  /** Stops the running app first. `sdk` can be a released version. */
-  async launch(options: PhoneOptions = {}, sdk: typeof native = native): Promise<this> {
+  /** Stops the running app first. */
+  async launch(options: PhoneOptions = {}): Promise<this> {
     await this.quit();
     const files = native.expoFiles(this.fileSystem);
     const modules = this.#createModules();
-    this.account = new sdk.PasswordAccount({ deviceName: 'Phone', modules, files, ...options });
+    this.account = new native.PasswordAccount({ deviceName: 'Phone', modules, files, ...options });
     this.#session = (await this.account.load()).session;
     return this;
   }

@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { LATEST_RELEASE } from '../../../tools/releases.ts';
 import {
   exchangeMessages,
   loadCurrentSdk,
@@ -91,7 +90,7 @@ describe('PARLEY_FORWARD_SECRECY=on', function () {
     await server.start();
     sdks = {
       current: await loadCurrentSdk(),
-      released: await loadReleasedSdk(LATEST_RELEASE.commit, server.root),
+      released: await loadReleasedSdk(server.root),
     };
   });
   after(async () => {

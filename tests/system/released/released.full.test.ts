@@ -16,12 +16,13 @@ import {
   EmbeddedPostgres,
   findRunningPostgres,
 } from '../../../platform/postgres/embedded-postgres.ts';
-import { RELEASES, type Release } from '../../../tools/releases.ts';
+import { LATEST_RELEASE, RELEASES, type Release } from '../../../tools/releases.ts';
 import {
   SdkDevice,
   loadCurrentSdk,
   exchangeMessages,
   loadReleasedSdk,
+  type DeviceState,
   type EncryptedFixture,
   type Sdk,
 } from '../../compat/sdk-device.ts';
@@ -139,8 +140,23 @@ describe('data from a released version', () => {
 });
 
 for (const release of RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURE_LEVEL.sealed))
-  describe(`the SDK and the encrypted conversations of ${release.name}`, () =>
+  describe(`the devices and the encrypted conversations of ${release.name}`, () =>
     testEncryption(release));
+
+/** The outbox entry and the draft that the SDKs of 0.2.0 to 0.6.0 stored while offline, apart from the time. */
+function addUnsent(device: DeviceState, conversationId: string): DeviceState {
+  const value = {
+    key: '01a2fae0-bb09-7833-afae-43c902ca0402',
+    conversationId,
+    to: conversationId,
+    action: { is: 'message', content: { text: { body: 'Unsent' } } },
+    ordinal: 1,
+    queuedTimeMs: Date.now(),
+    queuedServerMs: Date.now(),
+  };
+  const draft = { table: 'drafts', key: [conversationId], value: { text: 'Draft' } } as const;
+  return { ...device, own: [...device.own, { table: 'outbox', key: [1], value }, draft] };
+}
 
 function testEncryption({ name, commit }: Release): void {
   let server: ServerUnderTest;
@@ -154,7 +170,7 @@ function testEncryption({ name, commit }: Release): void {
     fixture = JSON.parse(json) as EncryptedFixture;
     sdks = {
       current: await loadCurrentSdk(),
-      released: await loadReleasedSdk(commit, server.root),
+      released: await loadReleasedSdk(server.root),
     };
     await unpack(join(COMPAT, commit, 'stopped.tar.br'), server.root);
     await server.start();
@@ -170,11 +186,14 @@ function testEncryption({ name, commit }: Release): void {
 
   it('an upgraded device, a released one and a recovered one decrypt and continue the DM and the group', async () => {
     const [gus, hal] = fixture.devices;
-    const upgraded = await newDevice('current').restore(gus);
+    const directId = fixture.conversations[0]?.id ?? '';
+    const upgraded = await newDevice('current').restore(addUnsent(gus, directId));
+    assert.equal(upgraded.client.conversation(directId).draft.get().text, 'Draft');
     const released = await newDevice('released').restore(hal);
     const recovered = await newDevice('current').recover(gus.username, fixture.recoveryCode);
     assert.equal(fixture.conversations.length, 2);
-    for (const { id, texts } of fixture.conversations) {
+    for (const { id, texts: sent } of fixture.conversations) {
+      const texts = id === directId ? [...sent, 'Unsent'] : sent;
       for (const device of [upgraded, released, recovered]) await device.expectTexts(id, texts);
       const continued = await exchangeMessages(id, [upgraded, released], texts);
       await exchangeMessages(id, [released, recovered], continued);
@@ -195,35 +214,26 @@ function testEncryption({ name, commit }: Release): void {
     await waitFor(() => recipients.size === 2, 'both released devices to decrypt the message');
   });
 
-  // Later SDKs keep the recovery key valid.
+  // Later SDKs create recovery keys that survive a rotation.
   if (name === '0.5.0')
-    it('a released device shares a recovery key, and the current SDK reports when that invalidates it', async () => {
-      const current = await newDevice('current').signUp('mixed');
-      const rotate = async (): Promise<unknown> => {
-        await current.e2ee.changeKeys();
-        return current.e2ee.state.get().recoveryProblem;
-      };
-      const waitForProblem = (problem: string): Promise<unknown> =>
-        waitFor(async () => {
-          await current.e2ee.approve(current.e2ee.newLinkCode()).catch(() => undefined);
-          return current.e2ee.state.get().recoveryProblem === problem;
-        }, `the problem ${problem}`);
-      const released = await newDevice('released').link('mixed', current);
-      await current.e2ee.newRecoveryCode();
-      assert.equal(await rotate(), undefined);
-      await released.e2ee.changeKeys();
-      await waitForProblem('invalidated');
-      await released.e2ee.newRecoveryCode();
-      await waitForProblem('legacy');
-      assert.equal(await rotate(), 'invalidated');
-
-      await newDevice('released').recover('mixed', await current.e2ee.newRecoveryCode());
-      await waitFor(async () => {
-        const request = { names: ['encrypted'] };
-        return (await current.client.call<{ entries?: [] }>('Keys.GetVault', request)).entries;
-      }, 'the usage marker');
-      assert.equal(await rotate(), 'invalidated');
+    it('the current SDK reports the old recovery key, and when a rotation invalidates it', async () => {
+      const untouched = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
+      let device: SdkDevice | undefined;
+      try {
+        await unpack(join(COMPAT, commit, 'stopped.tar.br'), untouched.root);
+        await untouched.start();
+        device = new SdkDevice(sdks.current, untouched.url);
+        const { e2ee } = await device.restore(fixture.devices[0]);
+        await waitFor(() => e2ee.state.get().recoveryProblem === 'legacy', 'the old key');
+        await e2ee.changeKeys();
+        assert.equal(e2ee.state.get().recoveryProblem, 'invalidated');
+      } finally {
+        await device?.stop();
+        await untouched.remove();
+      }
     });
+
+  if (commit !== LATEST_RELEASE.commit) return;
 
   for (const [creator, peer] of [
     ['released', 'current'],

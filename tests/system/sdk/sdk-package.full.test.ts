@@ -19,7 +19,6 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
-import { RELEASES } from '../../../tools/releases.ts';
 import { installSdk, getReleasedTarball } from '../../compat/packed-sdk.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
@@ -103,9 +102,7 @@ describe('the packed SDK', () => {
     after(() => server.remove());
 
     for (const [what, tarballOf] of [
-      ...RELEASES.map(
-        ({ name, commit }) => [`the SDK of ${name}`, () => getReleasedTarball(commit)] as const,
-      ),
+      ['the released SDK', () => getReleasedTarball()],
       ['that of today', () => today],
     ] as const)
       it(`${what} supports sending, delivery, reads, edits and history`, async () => {

@@ -387,10 +387,9 @@ describe('conversations in the server-side API', () => {
   });
 
   it('works with the released SDK, also in an encrypted group', async () => {
-    const device = await new SdkDevice(
-      await loadReleasedSdk('aff3c3ec', server.root),
-      server.url,
-    ).signUp('released');
+    const device = await new SdkDevice(await loadReleasedSdk(server.root), server.url).signUp(
+      'released',
+    );
     try {
       const user = `parley:${device.userId}`;
       const { conversationId } = await upsert('live', { members: [{ user }] });

@@ -1,6 +1,6 @@
 /**
  * The `recovery` vault entry, which holds the account's secrets for the recovery key. It starts in format 1, which
- * released SDKs can read. Devices do not keep the code, so they write format 2 after a key rotation.
+ * SDKs up to 0.5.0 also stored. Devices do not keep the code, so they write format 2 after a key rotation.
  *
  *   `1` (1) · 0 (4) · nonce, which is also the key's ID (12) · AES-256-GCM
  *   `2` (1) · newest vault key number (4) · ID (12) · number of vault keys (4) · HPKE
@@ -59,7 +59,7 @@ export async function deriveRecipient(
 }
 
 /**
- * A released SDK does not report that a recovery key was entered, but it publishes the conversation IDs that it
+ * An SDK up to 0.5.0 does not report that a recovery key was entered, but it publishes the conversation IDs that it
  * receives. Format 1 therefore lists this ID, which belongs to no conversation.
  */
 export function deriveUsageMarker({ publicKey }: RecoveryRecipient): ConversationId {

@@ -10,7 +10,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { encodeJson } from './device-keys.ts';
-import { deriveRecipient, encryptForRecipient } from './recovery-entry.ts';
+import { deriveRecipient, deriveUsageMarker, encryptForRecipient } from './recovery-entry.ts';
 import { createSuite } from './suite.ts';
 import { encryptEntry } from './vault.ts';
 
@@ -101,6 +101,23 @@ describe('a recovery key', () => {
     for (const { e2ee } of [phone, laptop]) assert.deepEqual(e2ee.state.get(), INVALIDATED);
     await laptop.e2ee.newRecoveryCode();
     assert.deepEqual(laptop.e2ee.state.get(), VALID);
+  });
+
+  it('is retired by a rotation if the vault shows that an SDK up to 0.5.0 recovered with it', async () => {
+    const { phone, code, vault } = await setUp();
+    const marker = deriveUsageMarker(
+      await deriveRecipient({ code, userId: ANA }, await createSuite()),
+    );
+    vault.set('encrypted', { version: 99, sealed: btoa(marker) });
+    await phone.e2ee.changeKeys();
+    assert.deepEqual(phone.e2ee.state.get(), INVALIDATED);
+  });
+
+  it('is reported as invalidated if an SDK up to 0.5.0 deleted its entry', async () => {
+    const { phone, vault } = await setUp();
+    vault.delete('recovery');
+    await checkKeys(phone);
+    assert.deepEqual(phone.e2ee.state.get(), INVALIDATED);
   });
 
   it('gets no new secrets after it was replaced, even if the server restores its entries', async () => {
