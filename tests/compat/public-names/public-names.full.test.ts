@@ -1,17 +1,13 @@
 // @gate
 // @no-rerun
-/**
- * Other programs depend on public names once they have been released, so those names must never be removed. Adding new
- * names does not make this test fail.
- */
+/** Programs that follow the user docs depend on the names in the snapshot. A new name does not make this test fail. */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { KINDS, collectNames, readSnapshot } from './snapshot.ts';
 
-const ADVICE = `Programs written for a released version use these names. Restore each one, or keep it
-as a deprecated alias of its replacement. If a name still works but is now declared in another way,
-update its collector in tests/compat/public-names. Delete a line from snapshot.txt only if no
-release contained that name.`;
+const ADVICE = `The user docs show these names, so programs use them. Restore each one. If a name still
+works but is now declared in another way, update its collector in tests/compat/public-names. To remove
+a name on purpose, add an upgrade step to the changelog, and run: npm run public-names`;
 
 describe('public names', () => {
   let current: ReadonlySet<string>;

@@ -1,11 +1,11 @@
-/** The exports of every entry point of the SDK, and the members of its exported types. */
+/** The exports of every public entry point of the SDK, and the members of its exported types. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { SymbolFlags, type Project, type Symbol as TypeSymbol, type Type } from 'typescript/sync';
 import { ROOT } from './source-files.ts';
 import { PropertyPaths } from './type-checker.ts';
 
-/** Maps import specifiers such as `@parley/sdk/auth` to source files. The names in `portable/*` are not public. */
+/** Maps import specifiers such as `@parley/sdk/auth` to source files. `internal` and `portable/*` are not public. */
 export type EntryPoints = ReadonlyMap<string, string>;
 
 export function listSdkEntryPoints(): EntryPoints {
@@ -16,7 +16,7 @@ export function listSdkEntryPoints(): EntryPoints {
   for (const [subpath, target] of Object.entries(exports)) {
     const [, module] =
       /"\.\/dist\/clients\/sdk\/src\/([^"]+)\.js"/.exec(JSON.stringify(target)) ?? [];
-    if (module !== undefined)
+    if (module !== undefined && subpath !== './internal')
       entries.set(`@parley/sdk${subpath.slice(1)}`, join(folder, `src/${module}.ts`));
   }
   return entries;

@@ -1,4 +1,4 @@
-/** Collects the public names from the source, and reads and extends the committed snapshot. */
+/** Collects the public names from the source, and reads and writes the committed snapshot. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { REASONS } from '../../../core/portable/reasons.ts';
 import { createConfigCommand } from '../../../platform/config/config.ts';
@@ -78,10 +78,6 @@ export function readSnapshot(): readonly string[] {
   return readFileSync(SNAPSHOT, 'utf8').split(/\r?\n/).filter(Boolean);
 }
 
-/** Adds names to the snapshot without removing any. Returns the number of names added. */
-export function addToSnapshot(names: Iterable<string>): number {
-  const before = new Set(readSnapshot());
-  const after = new Set([...before, ...names]);
-  writeFileSync(SNAPSHOT, `${[...after].toSorted().join('\n')}\n`);
-  return after.size - before.size;
+export function writeSnapshot(lines: readonly string[]): void {
+  writeFileSync(SNAPSHOT, `${lines.toSorted().join('\n')}\n`);
 }
