@@ -91,7 +91,7 @@ describe('a concurrent consumer', () => {
   }
 
   async function runEach(test: (library: Library) => Promise<void>): Promise<void> {
-    installed ??= installLibraries(folder, []);
+    installed ??= installLibraries(folder, false);
     await Promise.all((await installed).map(test));
   }
 

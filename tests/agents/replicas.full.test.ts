@@ -40,7 +40,7 @@ describe('an agent with two replicas', function () {
   }
 
   before(async () => {
-    libraries = await installLibraries(folder, []);
+    libraries = await installLibraries(folder, false);
     fixture = await ApplicationsFixture.start();
     for (const library of libraries) {
       const pair = new ReplicaPair(await fixture.createApplication(`agent-${library.language}`));

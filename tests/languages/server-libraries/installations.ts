@@ -23,10 +23,10 @@ const AUTH = `from types import SimpleNamespace
 def get_signed_in_user(request): return SimpleNamespace(id="dora", name="Dora")
 `;
 
-export async function installLibraries(cwd: string): Promise<Library[]> {
+export async function installLibraries(cwd: string, withReleased = true): Promise<Library[]> {
   const [tarball, wheel] = await Promise.all([packTarball(cwd), buildWheel(cwd)]);
   const libraries: Library[] = [];
-  for (const release of [undefined, LATEST_RELEASE])
+  for (const release of withReleased ? [undefined, LATEST_RELEASE] : [undefined])
     libraries.push(
       await installNode(cwd, release ? getReleasedTarball('server-node') : tarball, release),
       await installPython(cwd, release ? getReleasedWheel() : wheel, release),
