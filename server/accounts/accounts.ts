@@ -164,7 +164,6 @@ export async function startAccounts(
     await opened.start();
     await options.applications.open(opened.applications);
     options.audit.start(opened.audit);
-    await opened.beginNameEncryption();
     const { passwordThreads } = getPoolSizes(readNodeShare(config));
     passwords = createPasswordHasher(config, passwordThreads(config.passwordMemoryKib));
     userGroups = await startUserGroups(options, opened);

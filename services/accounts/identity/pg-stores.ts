@@ -111,11 +111,7 @@ export class PgStores {
   async start(): Promise<void> {
     await migrate(this.database, MIGRATIONS);
     await this.#encryption.open(this.#keyWrap);
-  }
-
-  /** Starts encrypting names on write. */
-  beginNameEncryption(): Promise<void> {
-    return this.#encryption.enable();
+    await this.#encryption.markEncrypted();
   }
 
   async stop(): Promise<void> {

@@ -22,6 +22,7 @@ import { NodeDirectory } from '../../../services/accounts/applications/node-dire
 import { AuditWriter } from '../../../services/accounts/audit/audit-writer.ts';
 import { CLEAN_ENV } from '../../harness/clean-env.ts';
 import { formatKey } from '../../../storage-engine/key-file.ts';
+import { encryptAccountNames } from '../../../services/upgrades/account-rows.ts';
 
 const CLI = fileURLToPath(new URL('../../../tools/parley.ts', import.meta.url));
 const HERE = { address: '127.0.0.1' };
@@ -139,11 +140,14 @@ describe('the accounts service and the admin commands', () => {
     await other.query('update users set sealed = null, username = user_id::text');
     await other.query('begin; lock table user_words');
     const second = await start({ ...config, postgresUrl: new Secret(externalUrl()) });
+    const conversion = new AbortController();
+    const converting = encryptAccountNames(second, conversion.signal);
     const waits = `select from pg_locks where relation = 'user_words'::regclass and not granted`;
     await waitFor(async () => (await other.query(waits)).rowCount !== 0);
     // Keep holding the lock until the node has stopped.
     let hasStopped = false;
-    const stopping = second.stop().then(() => (hasStopped = true));
+    conversion.abort();
+    const stopping = converting.then(() => second.stop()).then(() => (hasStopped = true));
     try {
       await waitFor(() => hasStopped, 'the stop');
     } finally {

@@ -11,6 +11,7 @@ import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
 import { encryptAccountNames } from '../../../services/upgrades/account-rows.ts';
+import { toUuid } from '../../../platform/database/rows.ts';
 
 /** Recreates the words that the schema migration derives from the names of version 0.1.0. */
 const INSERT_OLD_WORDS = USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into'));
@@ -181,7 +182,7 @@ describe('profiles on PostgreSQL', () => {
     assert.deepEqual(now, [[], ['skl'], [], ['skl']]);
     await fixture.bench.query(
       fixture.target,
-      "update users set suspended_at = now() where username = 'skl'",
+      `update users set suspended_at = now() where user_id = '${toUuid('usr', ann.userId)}'`,
     );
     assert.deepEqual(await find('curie'), []);
     await fixture.signUp('sklodowska');
@@ -319,25 +320,27 @@ describe('profiles on PostgreSQL', () => {
   it('are searchable for migrated accounts as for new ones', async () => {
     const old = await fixture.bench.createDatabase();
     const { identity, stores } = await fixture.bench.createNode(old);
-    const request = { username: 'wei_1', password: PASSWORD, displayName: "王小明 O'Neill" };
-    const { tokens } = await identity.signUp(request, CLIENT_ORIGIN);
+    const { tokens } = await identity.signUp(
+      { username: 'searcher', password: PASSWORD },
+      CLIENT_ORIGIN,
+    );
     await fixture.bench.query(
       old,
-      `insert into users select gen_random_uuid(), 'old' || n, '', 'person', 'Łukasz ' || n,
-          'old' || n || ' łukasz ' || n, null, '', 'online', '', 'all', 'all', now(), now(),
-          null, null, 1 from generate_series(1, 1200) as n`,
+      `insert into users select gen_random_uuid(), 'old' || n, '', 'person', name,
+          'old' || n || ' ' || lower(name), null, '', 'online', '', 'all', 'all', now(), now(), null, null, 1
+        from generate_series(1, 120) as n,
+          lateral (select case when n = 1 then '王小明 O''Neill' else 'Łukasz ' || n end as name) as given`,
     );
-    await fixture.bench.query(old, `delete from user_words; ${INSERT_OLD_WORDS}`);
+    await fixture.bench.query(old, INSERT_OLD_WORDS);
     const find = async (query: string): Promise<number> =>
       (await identity.searchUsers(toCaller(tokens), { query })).length;
     assert.deepEqual(
-      [await find('小明'), await find('oneill'), await find('lukasz 1200')],
+      [await find('小明'), await find('oneill'), await find('lukasz 120')],
       [1, 0, 0],
     );
-    await stores.beginNameEncryption();
     await encryptAccountNames(stores, new AbortController().signal);
     assert.deepEqual(
-      [await find('小明'), await find('oneill'), await find('lukasz 1200')],
+      [await find('小明'), await find('oneill'), await find('lukasz 120')],
       [1, 1, 1],
     );
   });

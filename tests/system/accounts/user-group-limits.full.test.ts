@@ -20,7 +20,6 @@ describe('the limits of user groups', () => {
   beforeEach(async () => {
     await fixture.closeNodes();
     node = await fixture.createNode(await fixture.createDatabase());
-    await node.stores.beginNameEncryption();
     const { database, cipher } = node.stores;
     table = new UserGroupTable({ database, cipher, clock: node.clock });
   });

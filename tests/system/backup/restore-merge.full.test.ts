@@ -78,7 +78,6 @@ describe('accounts and files in backups and restores', () => {
     await loseEverything();
     await connect();
     await createDurableTables(live.stores.database);
-    await live.stores.beginNameEncryption();
     backups = new BackupStore(new DirectoryStorage(createFolder()), new BackupKey(SECRET, 'key'));
   });
   afterEach(() => fixture.closeNodes());

@@ -11,6 +11,13 @@ import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-
 import { toCaller } from '../accounts/identity-fixture.ts';
 import { captureRejection, assertRejected } from '../accounts/rejection.ts';
 import { encryptAccountNames } from '../../../services/upgrades/account-rows.ts';
+import { foldText } from '../../../core/portable/search/name-search.ts';
+import { USER_WORDS } from '../../../platform/database/migrations/0002-user-words.ts';
+import {
+  NAME_COLUMNS,
+  readDeviceNames,
+  readNames,
+} from '../../../services/accounts/identity/users/name-columns.ts';
 
 /** The names used by the two users below. They must not appear in PostgreSQL in any letter case or encoding. */
 const SECRETS = ['marisol', 'quetzal', 'fjordtelefon', 'vandaag vrij'];
@@ -46,6 +53,25 @@ describe('names in PostgreSQL', () => {
       return SECRETS.filter((secret) => texts.some((text) => text.includes(secret)));
     };
     return { identity, stores, sql, found };
+  }
+
+  /** Rewrites every account and device in the format of version 0.1.0. */
+  async function storeAsPlaintext({
+    stores,
+    sql,
+  }: Pick<Deployment, 'stores' | 'sql'>): Promise<void> {
+    for (const row of await sql('select * from users')) {
+      const { username, displayName, statusText } = readNames(stores.cipher, row);
+      await sql(`update users set (${NAME_COLUMNS}) = ('${username}', '${displayName}',
+          '${foldText(`${username} ${displayName}`)}', '', '${statusText}', null, null, null)
+        where user_id = '${String(row['user_id'])}'`);
+    }
+    await sql(USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into')));
+    for (const row of await sql('select * from devices')) {
+      const { name, platform } = readDeviceNames(stores.cipher, row);
+      await sql(`update devices set (name, platform, sealed) = ('${name}', '${platform}', null)
+        where device_id = '${String(row['device_id'])}'`);
+    }
   }
 
   async function users({ identity }: Deployment): Promise<{ ann: Caller; bob: Caller }> {
@@ -90,7 +116,6 @@ describe('names in PostgreSQL', () => {
 
   it('are unreadable for a new account, but still fully searchable', async () => {
     const fresh = await createDeployment();
-    await fresh.stores.beginNameEncryption();
     const { ann, bob } = await users(fresh);
     await fresh.identity.setContact(bob, ann.userId, 'friend');
     await isWhole(fresh, ann, bob);
@@ -106,36 +131,20 @@ describe('names in PostgreSQL', () => {
   it('are encrypted in the background for existing accounts, with no effect on users', async () => {
     const old = await createDeployment();
     const { ann, bob } = await users(old);
+    await storeAsPlaintext(old);
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), SECRETS);
-    await old.stores.beginNameEncryption();
-    await isWhole(old, ann, bob);
-    // A node that still assumes the old format discovers the new one on its first write.
     assert.equal(await encryptAccountNames(old.stores, new AbortController().signal), 'sealed');
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), []);
     assert.equal(await encryptAccountNames(old.stores, new AbortController().signal), 'nothing');
   });
 
-  it('are written in the new form even by a node that has not been notified of the switch', async () => {
-    const target = await fixture.bench.createDatabase();
-    const [one, other] = [
-      await fixture.bench.createNode(target),
-      await fixture.bench.createNode(target),
-    ];
-    await one.stores.beginNameEncryption();
-    const request = { username: 'late', password: PASSWORD, displayName: 'Late Comer' };
-    const { tokens } = await other.identity.signUp(request, CLIENT_ORIGIN);
-    await other.identity.updateMe(toCaller(tokens), { displayName: 'Later Comer' });
-    const [row] = await fixture.bench.query(target, 'select username, display_name from users');
-    assert.deepEqual(row, { username: null, display_name: '' });
-    assert.equal((await one.identity.getUser(toCaller(tokens), 'me')).displayName, 'Later Comer');
-  });
-
   it('do not use up an invite when they are already taken, whether encrypted or not', async () => {
-    const { stores, identity } = await createDeployment();
+    const deployment = await createDeployment();
+    const { stores, identity } = deployment;
     await identity.signUp({ username: 'early', password: PASSWORD }, CLIENT_ORIGIN);
-    await stores.beginNameEncryption();
+    await storeAsPlaintext(deployment);
     const node = await fixture.bench.createNodeOnPool(stores, { signup: 'invite' });
     const inviteCode = await node.identity.createSignupCode(1);
     const signUp = (username: string, password: string): Promise<unknown> =>
@@ -150,7 +159,7 @@ describe('names in PostgreSQL', () => {
     const signUp = (username: string, displayName: string): Promise<unknown> =>
       identity.signUp({ username, displayName, password: PASSWORD }, CLIENT_ORIGIN);
     await signUp('early', 'Eva Müller');
-    await stores.beginNameEncryption();
+    await storeAsPlaintext({ stores, sql });
     await signUp('ann.m', 'Ann Müller');
     // Insert rows that would cause an error if the search tried to decrypt them.
     await sql(`insert into users (user_id, password_hash, kind, display_name, search_text, profile_pic_url, status,

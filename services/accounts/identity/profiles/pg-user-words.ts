@@ -56,7 +56,7 @@ export function buildSearchValues(query: string, limit: number): readonly Value[
   ];
 }
 
-export function buildSearchText(names: Names): string {
+function buildSearchText(names: Names): string {
   return `${names.username} ${foldText(names.displayName).trim()}`.trim();
 }
 

@@ -129,15 +129,8 @@ export class PgDevices {
     return rows.length === 1;
   }
 
-  /**
-   * If a row is written in plaintext while another node is enabling encryption, it gets encrypted later along with the
-   * older rows.
-   */
   #toColumns(row: DeviceRow): readonly Value[] {
-    const { sealer, isOn } = this.#encryption;
-    return isOn
-      ? toDeviceColumns(sealer, toUuid('dev', row.deviceId), row)
-      : [row.name, row.platform, null];
+    return toDeviceColumns(this.#encryption.sealer, toUuid('dev', row.deviceId), row);
   }
 
   #toDevice(row: Row): DeviceRow {

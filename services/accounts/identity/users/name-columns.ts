@@ -11,7 +11,7 @@ import type { Row, Value } from '../../../../platform/database/database.ts';
 import type { ProfileDetails } from '../contract.ts';
 import type { AccountRow, ExternalProfile } from '../ports.ts';
 import { omitStatus } from '../profiles/profile-details.ts';
-import { buildSearchText, getSearchWords } from '../profiles/pg-user-words.ts';
+import { getSearchWords } from '../profiles/pg-user-words.ts';
 import { readText } from '../../../../platform/database/rows.ts';
 
 export interface ProfileNames {
@@ -103,11 +103,6 @@ export function hashExternalId(
     application === BUILT_IN ? 'external id' : `external id ${application}`,
     externalId,
   );
-}
-
-export function toPlaintextColumns(names: ProfileNames): readonly Value[] {
-  const { username, displayName, pictureUrl, statusText } = names;
-  return [username, displayName, buildSearchText(names), pictureUrl, statusText, null, null, null];
 }
 
 /** `userId` is in PostgreSQL's text format. */

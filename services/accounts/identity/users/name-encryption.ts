@@ -1,26 +1,26 @@
 /**
- * Names in the database are stored either encrypted at rest or, as in earlier versions, in plain text. A database
- * row signals the switch to all nodes. Existing rows are converted in the
- * background (services/upgrades), and both forms are readable in the meantime.
+ * Holds the key that encrypts names at rest. Version 0.1.0 stored names as plain text. Those rows are converted in the
+ * background (services/upgrades), and are readable in the meantime.
  */
 import { randomBytes } from 'node:crypto';
 import { wrapError } from '../../../../core/errors.ts';
 import type { KeyWrap } from '../ports.ts';
 import { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
-import { runTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes } from '../../../../platform/database/rows.ts';
 
-const MODE = 'sealed names';
+const MARKER = 'sealed names';
 const KEY_ID = 'names-1';
 
-/** An SQL condition that is true once names are encrypted. */
-export const IS_ENCRYPTED: string = `exists (select 1 from backfills where name = '${MODE}')`;
-
-const READ: Statement = {
+const FIND_MARKER: Statement = {
   name: 'sealing_read',
-  text: `select ${IS_ENCRYPTED} as is_sealed`,
+  text: `select from backfills where name = '${MARKER}'`,
   isRead: true,
+};
+const INSERT_MARKER: Statement = {
+  name: 'sealing_mark',
+  text: `insert into backfills (name, position, finished_at)
+    values ('${MARKER}', '00000000-0000-0000-0000-000000000000', now()) on conflict (name) do nothing`,
 };
 const FIND_KEY: Statement = {
   name: 'sealing_keys_find',
@@ -36,15 +36,9 @@ const INSERT_KEY: Statement = {
 export class NameEncryption {
   readonly sealer: FieldCipher = new FieldCipher();
   readonly #database: Database;
-  #isOn = false;
 
   constructor(database: Database) {
     this.#database = database;
-  }
-
-  /** This node's view of whether new rows are encrypted. If the value is stale, statements that rely on it have no effect. */
-  get isOn(): boolean {
-    return this.#isOn;
   }
 
   /** Reads the key, or creates it if it does not exist. If two nodes race, only one key is stored. */
@@ -68,29 +62,11 @@ export class NameEncryption {
         cause,
       );
     }
-    await this.refresh();
   }
 
-  async refresh(): Promise<boolean> {
-    const [row] = await this.#database.query(READ, []);
-    this.#isOn = row?.['is_sealed'] === true;
-    return this.#isOn;
-  }
-
-  /**
-   * Switches all nodes to writing encrypted names. Waits for in-flight writes first, so that a user cannot sign up with
-   * a name that another user is concurrently registering in plain text.
-   */
-  async enable(): Promise<void> {
-    if (await this.refresh()) return;
-    await runTransaction(this.#database, async (session) => {
-      await session.run('lock table users in share row exclusive mode');
-      await session.run(
-        `insert into backfills (name, position, finished_at)
-            values ($1, '00000000-0000-0000-0000-000000000000', now()) on conflict (name) do nothing`,
-        [MODE],
-      );
-    });
-    await this.refresh();
+  /** Records that the database has encrypted names. Without this row, version 0.7.0 could write plain text. */
+  async markEncrypted(): Promise<void> {
+    if ((await this.#database.query(FIND_MARKER, [])).length === 0)
+      await this.#database.query(INSERT_MARKER, []);
   }
 }

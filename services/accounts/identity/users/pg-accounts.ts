@@ -18,7 +18,6 @@ import type { FieldCipher } from '../../../../platform/database/field-cipher.ts'
 import {
   encryptDetails,
   readDetails,
-  toPlaintextColumns,
   NAME_COLUMNS,
   readExternal,
   readNames,
@@ -31,8 +30,8 @@ import {
 import { IS_UNCLAIMED } from '../invitations/pg-claims.ts';
 import { CLEAR_MAIL, hashEmail, IS_OPEN, IS_USABLE } from '../invitations/pg-invite-queue.ts';
 import { hashSubject } from '../sign-in/pg-sign-in.ts';
-import { SEARCH_HITS, buildSearchValues, getSearchWords } from '../profiles/pg-user-words.ts';
-import { IS_ENCRYPTED, type NameEncryption } from './name-encryption.ts';
+import { SEARCH_HITS, buildSearchValues } from '../profiles/pg-user-words.ts';
+import type { NameEncryption } from './name-encryption.ts';
 import { PgLastSeen } from '../sessions/pg-last-seen.ts';
 import {
   readId,
@@ -52,22 +51,20 @@ export const ACCOUNT_COLUMNS = `user_id, username, sealed, password_hash, kind, 
 /** User search omits an application's users, so that nobody can list its customers. */
 const IS_SEARCHABLE = "kind in ('person', 'bot') and external_key is null";
 
-/** Rejects a write if its format does not match the cluster's current format, or if it duplicates a plaintext username or a user group's handle. */
-const IS_FREE = `$21::boolean = ${IS_ENCRYPTED} and not exists (select 1 from users where username = $20)
+/** Rejects a write that duplicates a plaintext username or a user group's handle. */
+const IS_FREE = `not exists (select 1 from users where username = $19)
   and not exists (select 1 from user_groups where handle_key = $7)`;
 const INTO_USERS = `insert into users (user_id, ${NAME_COLUMNS}, password_hash, kind,
   picture_media_id, status, reads_privacy, last_seen_privacy, created_at, updated_at, version,
   is_username_chosen, details_sealed)`;
 const USER_VALUES =
-  '$1, $2, $3, $4, $5, $6, $7, $8, $9::bigint[], $10, $11, $12, $13, $14, $15, $16, $17, $18, $23, $24::bytea';
-const INTO_WORDS = `insert into user_words (user_id, word)
-  select user_id, unnest($19::text[]) from made`;
+  '$1, $2, $3, $4, $5, $6, $7, $8, $9::bigint[], $10, $11, $12, $13, $14, $15, $16, $17, $18, $21, $22::bytea';
 /**
  * The link is only created if a subject is given. If another request links the same subject concurrently, the statement
  * fails and the account is not created.
  */
 const LINKED = `linked as (insert into provider_accounts (subject_hash, user_id)
-  select $22::bytea, user_id from made where $22::bytea is not null)`;
+  select $20::bytea, user_id from made where $20::bytea is not null)`;
 const UNCLAIMED: Statement = {
   name: 'users_is_unclaimed',
   text: `select user_id from users where user_id = $1 and ${IS_UNCLAIMED}`,
@@ -76,7 +73,7 @@ const INSERT: Statement = {
   name: 'users_insert',
   text: `with made as (${INTO_USERS} select ${USER_VALUES} where ${IS_FREE}
       on conflict do nothing returning user_id),
-    words as (${INTO_WORDS}), ${LINKED}
+    ${LINKED}
     select user_id from made`,
 };
 /**
@@ -86,11 +83,11 @@ const INSERT: Statement = {
 const INSERT_BY_CODE: Statement = {
   name: 'users_insert_by_code',
   text: `with code as (update signup_codes set uses_left = uses_left - 1, ${CLEAR_MAIL}
-      where ${IS_OPEN} and ${IS_FREE} and ((code_hash = $25 and ${IS_USABLE})
-        or email_hash = (select email_hash from signup_codes where code_hash = $25 and ${IS_USABLE}))
+      where ${IS_OPEN} and ${IS_FREE} and ((code_hash = $23 and ${IS_USABLE})
+        or email_hash = (select email_hash from signup_codes where code_hash = $23 and ${IS_USABLE}))
       returning code_hash),
-    made as (${INTO_USERS} select ${USER_VALUES} from code where code_hash = $25 returning user_id),
-    words as (${INTO_WORDS}), ${LINKED}
+    made as (${INTO_USERS} select ${USER_VALUES} from code where code_hash = $23 returning user_id),
+    ${LINKED}
     select user_id from made`,
 };
 /** Ended sessions are pruned, but a user who has ever connected has been seen or has chosen to be invisible. */
@@ -168,17 +165,13 @@ const UPDATE: Statement = {
   text: `with changed as (update users set (${NAME_COLUMNS}) =
         ($3, $4, $5, $6, $7, $8, $9, $10::bigint[]),
       picture_media_id = $11, status = $12, reads_privacy = $13, last_seen_privacy = $14,
-      updated_at = $15, quiet_hours = $19, is_username_chosen = is_username_chosen or $20,
-      details_sealed = $21, hides_time_zone = $22, version = version + 1
-      where user_id = $1 and version = $2 and $18::boolean = ${IS_ENCRYPTED}
-        and not exists (select 1 from users where username = $17 and user_id <> $1)
+      updated_at = $15, quiet_hours = $17, is_username_chosen = is_username_chosen or $18,
+      details_sealed = $19, hides_time_zone = $20, version = version + 1
+      where user_id = $1 and version = $2
+        and not exists (select 1 from users where username = $16 and user_id <> $1)
         and not exists (select 1 from user_groups where handle_key = $8 and handle_key is distinct from username_key)
       returning ${ACCOUNT_COLUMNS}),
-    words as (select user_id, unnest($16::text[]) collate "C" as word from changed),
-    added as (insert into user_words (user_id, word) select user_id, word from words
-      on conflict do nothing),
-    gone as (delete from user_words w using changed c where w.user_id = c.user_id
-      and not exists (select 1 from words where words.word = w.word))
+    gone as (delete from user_words w using changed c where w.user_id = c.user_id)
     select ${ACCOUNT_COLUMNS} from changed`,
 };
 const SET_PASSWORD: Statement = {
@@ -281,28 +274,24 @@ export class PgAccounts {
   ): Promise<InsertOutcome> {
     const linked = subject === undefined ? null : hashSubject(this.#encryption.sealer, subject);
     try {
-      const made = await this.#writeWithRetry((isSealed) =>
-        this.#database.query(codeHash === undefined ? INSERT : INSERT_BY_CODE, [
-          toUuid('usr', row.userId),
-          ...this.#toNameColumns(row, isSealed),
-          row.passwordHash,
-          row.kind,
-          toMediaUuid(row.pictureMediaId),
-          row.status,
-          row.readsPrivacy,
-          row.lastSeenPrivacy,
-          new Date(row.createTimeMs),
-          new Date(row.updateTimeMs),
-          row.version,
-          isSealed ? [] : getSearchWords(row),
-          row.username,
-          isSealed,
-          linked,
-          row.isUsernameChosen === true,
-          encryptDetails(this.#encryption.sealer, toUuid('usr', row.userId), row),
-          ...(codeHash === undefined ? [] : [codeHash]),
-        ]),
-      );
+      const made = await this.#database.query(codeHash === undefined ? INSERT : INSERT_BY_CODE, [
+        toUuid('usr', row.userId),
+        ...this.#toNameColumns(row),
+        row.passwordHash,
+        row.kind,
+        toMediaUuid(row.pictureMediaId),
+        row.status,
+        row.readsPrivacy,
+        row.lastSeenPrivacy,
+        new Date(row.createTimeMs),
+        new Date(row.updateTimeMs),
+        row.version,
+        row.username,
+        linked,
+        row.isUsernameChosen === true,
+        encryptDetails(this.#encryption.sealer, toUuid('usr', row.userId), row),
+        ...(codeHash === undefined ? [] : [codeHash]),
+      ]);
       if (made.length === 1) return 'made';
       return codeHash === undefined || (await this.#isValidCode(codeHash)) ? 'taken' : 'no_code';
     } catch (thrown) {
@@ -383,7 +372,6 @@ export class PgAccounts {
       ...buildSearchValues(lookup, limit),
       includeDisabled,
     ]);
-    if (!this.#encryption.isOn) return (await clear).map((row) => this.#toAccount(row));
     const { sealer } = this.#encryption;
     const { username, words } = hashQuery(sealer, lookup);
     const key = hashUsername(sealer, query.trim().toLowerCase());
@@ -411,25 +399,21 @@ export class PgAccounts {
   async updateProfile(write: ProfileWrite): Promise<AccountRow | 'stale' | 'taken'> {
     const { fields } = write;
     try {
-      const [row] = await this.#writeWithRetry((isSealed) =>
-        this.#database.query(UPDATE, [
-          toUuid('usr', write.userId),
-          write.version,
-          ...this.#toNameColumns({ ...fields, userId: write.userId }, isSealed),
-          toMediaUuid(fields.pictureMediaId),
-          fields.status,
-          fields.readsPrivacy,
-          fields.lastSeenPrivacy,
-          new Date(write.timeMs),
-          isSealed ? [] : getSearchWords(fields),
-          fields.username,
-          isSealed,
-          fields.quietHours,
-          write.isRenamed,
-          encryptDetails(this.#encryption.sealer, toUuid('usr', write.userId), fields),
-          fields.hidesTimeZone,
-        ]),
-      );
+      const [row] = await this.#database.query(UPDATE, [
+        toUuid('usr', write.userId),
+        write.version,
+        ...this.#toNameColumns({ ...fields, userId: write.userId }),
+        toMediaUuid(fields.pictureMediaId),
+        fields.status,
+        fields.readsPrivacy,
+        fields.lastSeenPrivacy,
+        new Date(write.timeMs),
+        fields.username,
+        fields.quietHours,
+        write.isRenamed,
+        encryptDetails(this.#encryption.sealer, toUuid('usr', write.userId), fields),
+        fields.hidesTimeZone,
+      ]);
       if (row !== undefined) return this.#toAccount(row);
     } catch (thrown) {
       if (thrown instanceof UniqueViolation) return 'taken';
@@ -514,22 +498,8 @@ export class PgAccounts {
     return (await this.#database.query(GOOD_CODE, [codeHash])).length > 0;
   }
 
-  /** If a write did not change any rows, it may have used an outdated format, in which case it is retried once. */
-  async #writeWithRetry(
-    write: (isSealed: boolean) => Promise<readonly Row[]>,
-  ): Promise<readonly Row[]> {
-    const { isOn } = this.#encryption;
-    const rows = await write(isOn);
-    return rows.length > 0 || isOn === (await this.#encryption.refresh()) ? rows : write(!isOn);
-  }
-
-  #toNameColumns(
-    names: ProfileNames & { readonly userId: UserId },
-    isSealed: boolean,
-  ): readonly Value[] {
-    return isSealed
-      ? toEncryptedColumns(this.#encryption.sealer, toUuid('usr', names.userId), names)
-      : toPlaintextColumns(names);
+  #toNameColumns(names: ProfileNames & { readonly userId: UserId }): readonly Value[] {
+    return toEncryptedColumns(this.#encryption.sealer, toUuid('usr', names.userId), names);
   }
 
   /** Sorted by username. */
