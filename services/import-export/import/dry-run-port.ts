@@ -95,7 +95,7 @@ export class DryRunPort implements ImportPort {
     const needsName = request.channel && !request.archived && request.conversationId === '';
     const duplicateName =
       needsName && (await this.#server?.isNameTaken?.(request.key, request.name)) === true;
-    return { conversationId, resumeAt: new Uint8Array(0), duplicateName };
+    return { conversationId, duplicateName };
   };
 
   readonly listImportedRows: ImportPort['listImportedRows'] = async (request) => {
@@ -138,7 +138,7 @@ export class DryRunPort implements ImportPort {
     const rowSequences = request.rows.map(({ clientMessageId }) =>
       rejected.size > 0 && rejected.has(hex(clientMessageId)) ? 0 : ++this.#lastSequence,
     );
-    return { refused, sequences: [], rowSequences };
+    return { refused, rowSequences };
   };
 
   readonly importItems: ImportPort['importItems'] = async (request) =>

@@ -35,7 +35,6 @@ class FakeServer implements ImportPort {
 
   readonly importConversation: ImportPort['importConversation'] = async ({ key = '' }) => ({
     conversationId: `cnv_${key}`,
-    resumeAt: new Uint8Array(0),
     duplicateName: false,
   });
 
@@ -50,7 +49,7 @@ class FakeServer implements ImportPort {
       const name = hex(row.clientMessageId ?? new Uint8Array(0));
       if (!this.rows.has(name)) this.rows.set(name, row);
     }
-    return { refused: [], sequences: [], rowSequences: [] };
+    return { refused: [], rowSequences: [] };
   };
 
   readonly importItems: ImportPort['importItems'] = async () => ({

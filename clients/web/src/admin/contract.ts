@@ -629,13 +629,11 @@ export type ImportPeopleResponse = {
 
 export type ImportConversationResponse = {
   readonly conversationId?: string;
-  readonly resumeAt?: string;
   readonly duplicateName?: boolean;
 };
 
 export type ImportRowsResponse = {
   readonly refused?: readonly RefusedRow[];
-  readonly sequences?: readonly number[];
   readonly rowSequences?: readonly number[];
 };
 
@@ -2550,7 +2548,6 @@ type ImportRowsRequestInput = {
   readonly source?: string | undefined;
   readonly key?: string | undefined;
   readonly restricted?: readonly ImportedRestrictionInput[] | undefined;
-  readonly find?: readonly ImportedMessageInput[] | undefined;
 };
 
 type ImportFileRequestInput = {
@@ -2946,13 +2943,6 @@ type ImportedRestrictionInput = {
   readonly mutedUntilMs?: number | undefined;
 };
 
-type ImportedMessageInput = {
-  readonly clientMessageId?: string | undefined;
-  readonly timeMs?: number | undefined;
-  readonly senderUserId?: string | undefined;
-  readonly sequence?: number | undefined;
-};
-
 type ImportedItemInput = {
   readonly userId?: string | undefined;
   readonly thread?: UpdateThreadRequestInput | undefined;
@@ -3014,6 +3004,13 @@ type ContentInput = {
   readonly member?: MemberChangeInput | undefined;
   readonly update?: UpdateInput | undefined;
   readonly trim?: TrimInput | undefined;
+};
+
+type ImportedMessageInput = {
+  readonly clientMessageId?: string | undefined;
+  readonly timeMs?: number | undefined;
+  readonly senderUserId?: string | undefined;
+  readonly sequence?: number | undefined;
 };
 
 type UpdateThreadRequestInput = {

@@ -5,7 +5,7 @@
  * A name is a version 8 UUID: 6 bytes for the source conversation, 12 bits to distinguish the rows of one message, and
  * 62 bits that increase with each message (services/import-export/row-names.ts).
  */
-import { compareBytes, hex, sameBytes } from '../../../../core/bytes.ts';
+import { hex, sameBytes } from '../../../../core/bytes.ts';
 import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../../../core/commands/command.ts';
 import { encodeCommand } from '../../../../core/commands/command-codec.ts';
 import {
@@ -115,17 +115,12 @@ export class Imports implements ImportHandlers {
     const known = this.#getSequenceCache(raw);
     if (isNew) this.#created.add(known);
     for (const { name, sequence } of rows) known.set(encodeUuid(name), sequence);
-    // The commands of releases up to 0.6.0 resume at this name. Only the last call can have been partially applied. The
-    // oldest name among the last ROWS_MAX rows may belong to an earlier call, because changes follow all messages.
-    const last = rows.toSorted((a, b) => b.sequence - a.sequence).slice(0, ROWS_MAX);
-    const oldest = last.map(({ name }) => name).sort(compareNames)[0];
-    const resumeAt = rows.length < ROWS_MAX ? new Uint8Array(0) : oldest;
-    return { conversationId, duplicateName, ...(resumeAt && { resumeAt }) };
+    return { conversationId, duplicateName };
   }
 
   readonly importRows: ImportHandlers['importRows'] = async (request) => {
     const { conversationId } = request;
-    for (const field of ['rows', 'joined', 'restricted', 'find'] as const)
+    for (const field of ['rows', 'joined', 'restricted'] as const)
       if (request[field].length > ROWS_MAX)
         throw fieldError(field, `${field} has more than ${ROWS_MAX} items`);
     const raw = parseId('cnv', conversationId, 'conversationId');
@@ -206,10 +201,7 @@ export class Imports implements ImportHandlers {
     // The caller will resend all the rows, and we recognize the ones that were already imported by their names.
     if (passing !== undefined) throw passing;
     await this.#groups.restrictUsers(raw, request);
-    const sequences: number[] = [];
-    for (const { clientMessageId, timeMs } of request.find)
-      sequences.push((await this.#findSequence(raw, clientMessageId, timeMs)) ?? 0);
-    return { refused, sequences, rowSequences };
+    return { refused, rowSequences };
   }
 
   /** Otherwise, the files of a deleted or edited message would stay until their weekly check. */
@@ -463,10 +455,6 @@ function mediaRejectedError(): ParleyError {
 }
 
 /** Names within a conversation are ordered by their last 8 bytes. */
-function compareNames(a: Uint8Array, b: Uint8Array): number {
-  return compareBytes(a.subarray(8), b.subarray(8));
-}
-
 function isTransient(error: ParleyError): boolean {
   const { retry } = getReasonRule(error.reason);
   return retry === 'backoff' || retry === 'wait';
