@@ -64,7 +64,7 @@ async function resolveDamage(
 ): Promise<void> {
   const { files, backups } = await repairFolder(folder);
   await saveDamage(folder, { files });
-  // A share from version 0.4.0 reuses damaged parts, which a later backup can still rewrite.
+  // If the new backup reuses a damaged part, a later backup can still rewrite that part.
   const lost = new Set(
     files.filter(({ isLost, backupIds }) => !isLost && !backupIds.includes(backup.id)),
   );
