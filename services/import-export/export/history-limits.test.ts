@@ -15,7 +15,7 @@ describe('history limits in an export', () => {
     const conversation = { kind: 'group', creatorUserId: '', createTimeMs: 1000 };
     const broker = {
       journal: { readState: async () => ({ conversation, members, first: 1 }) },
-      readDetails: async () => undefined,
+      readDetails: async () => ({ key: '', removedUserIds: [], restrictions: [] }),
       pages: {
         messages: async (_: unknown, { after }: { after: number }) => ({
           messages: rows.slice(after, after + 3),

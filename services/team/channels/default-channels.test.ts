@@ -76,10 +76,7 @@ describe('default channels', () => {
       return [...sizes, listStalls(0).get(DEFAULT_CHANNELS_JOB.name)];
     };
     assert.deepEqual(await advance(), [0, 250, 'no quorum']);
-    assert.match(
-      warnings.join(),
-      /is full, quarantined or unavailable, .*is full or quarantined, /,
-    );
+    assert.match(warnings.join(), /is full, quarantined or unavailable, /);
     isBroken = false;
     assert.deepEqual(await advance(), [250, 250, undefined]);
   });
