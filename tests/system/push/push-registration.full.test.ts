@@ -46,8 +46,8 @@ describe('push registration', () => {
   }
   const tokens = async (): Promise<string[]> => (await targets()).map(({ token }) => token);
 
-  /** The statement that version 0.2.0 uses to store a registration. */
-  const registerAtOldNode = (token: string): Promise<unknown> =>
+  /** The statement that version 0.2.0 used to store a registration. */
+  const storeOldRegistration = (token: string): Promise<unknown> =>
     sql(`update devices set push_provider = 'fcm', push_token = '${token}', push_preview = 'full',
       version = version + 1 where device_id = '${toUuid('dev', owner.deviceId)}'`);
 
@@ -103,7 +103,7 @@ describe('push registration', () => {
     for (const version of ['this', 'an older'])
       it(`disables a registration by ${version} version after its session’s ${column}`, async () => {
         const { identity, clock } = fresh.node;
-        await (version === 'this' ? register(owner, OWNERS) : registerAtOldNode(OWNERS));
+        await (version === 'this' ? register(owner, OWNERS) : storeOldRegistration(OWNERS));
         await sql(`update sessions set ${column} = to_timestamp(${clock.nowMs() / 1000 + 1})`);
         const laptop = await logIn();
         const listed = async (): Promise<string[]> =>
@@ -115,17 +115,16 @@ describe('push registration', () => {
         assert.equal(renamed.push, undefined);
       });
 
-  it('is readable by both old and new nodes during a rolling upgrade', async () => {
+  it('keeps a token that version 0.2.0 stored after its earlier session ended', async () => {
     const earlier = await logIn({ deviceId: owner.deviceId });
     await register(earlier, OWNERS);
-    assert.deepEqual(await sql('select push_token from devices'), [{ push_token: OWNERS }]);
     await fresh.node.identity.revokeSession(earlier, 'current');
-    await registerAtOldNode(OWNERS);
+    await storeOldRegistration(OWNERS);
     assert.deepEqual(await tokens(), [OWNERS]);
   });
 
-  it('encrypts stored tokens when the upgrade finishes, and they keep working', async () => {
-    await registerAtOldNode(OWNERS);
+  it('encrypts stored tokens in the background, and they keep working', async () => {
+    await storeOldRegistration(OWNERS);
     assert.equal(await isInTableFile(OWNERS), true);
     assert.equal(await encrypt(), 'sealed');
     assert.equal(await isInTableFile(OWNERS), false);
@@ -137,8 +136,7 @@ describe('push registration', () => {
 
   for (const form of ['plain', 'encrypted'])
     it(`ties a token to one device, and removes it when its provider drops it (${form})`, async () => {
-      if (form === 'encrypted') await encrypt();
-      await register(owner, OWNERS);
+      await (form === 'plain' ? storeOldRegistration(OWNERS) : register(owner, OWNERS));
       const laptop = await logIn();
       await register(laptop, OWNERS);
       const [target, ...others] = await targets();
