@@ -132,15 +132,14 @@ async function uploadParts(
 
 /** Returns the CPU seconds of a process that only parses the local zip. It reads no attachments and validates no messages. */
 async function measureReader(path: string): Promise<number> {
-  // `--against` may name a checkout of 0.4.0, which has the reader in another folder.
-  const isReleased = existsSync(new URL(getModuleUrl('services/history/archive.ts')));
-  const folder = isReleased ? 'history' : 'import-export';
-  const quote = (name: string): string =>
-    JSON.stringify(getModuleUrl(`services/${folder}/${name}.ts`));
+  // `--against` may name a checkout of 0.7.0, which has these modules in one folder.
+  const isFlat = existsSync(new URL(getModuleUrl('services/import-export/archive.ts')));
+  const quote = (path: string): string =>
+    JSON.stringify(getModuleUrl(`services/import-export/${isFlat ? path.split('/')[1] : path}.ts`));
   const program = `
-    import { openArchive } from ${quote('archive')};
-    import { ImportReport } from ${quote('import-report')};
-    import { readHistory } from ${quote('read-history')};
+    import { openArchive } from ${quote('formats/archive')};
+    import { ImportReport } from ${quote('import/import-report')};
+    import { readHistory } from ${quote('import/read-history')};
     await readHistory(await openArchive(process.argv[1], () => {}), undefined, new ImportReport());
     const { user, system } = process.cpuUsage();
     console.log(((user + system) / 1e6).toFixed(2));`;

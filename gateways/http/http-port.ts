@@ -2,7 +2,7 @@
  * Serves all HTTP protocols on one port: HTTP/1.1 with WebSockets, and HTTP/2, with or without TLS. The protocol is
  * detected from a connection's first bytes.
  */
-import type { IncomingMessage, Server, ServerOptions } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import {
   createServer as createHttp2Server,
   type Http2Server,
@@ -20,7 +20,6 @@ import { createHttp1Server } from './http1-server.ts';
 import { peekFirstBytes, detectProtocol } from './protocol-detection.ts';
 import { createListener, getRequestTarget, type NodeListener } from './node-http.ts';
 import { SocketUsage } from './socket-usage.ts';
-import { withoutUpgrade } from './upgrade-offers.ts';
 import type { TlsCertificate } from './tls-certificate.ts';
 
 interface HttpPortOptions {
@@ -137,23 +136,17 @@ export class HttpPort {
     const { webSockets, idleTimeoutMs } = this.#options;
     const beginsWebSocket = (request: IncomingMessage): boolean =>
       isWebSocket(request) && !this.#isPlaintext(request.socket);
+    // Other offers, such as h2c from Java's HTTP client, are served as ordinary requests (RFC 9110 §7.8).
     const options = { shouldUpgradeCallback: beginsWebSocket, keepAliveTimeout: idleTimeoutMs };
-    // Node has supported this option since 24.9. Older versions emit `upgrade` for every request that asks for an
-    // upgrade, whatever the protocol.
     const listener = this.#buildListener();
     const http = createHttp1Server((incoming, outgoing) => {
       const { socket } = incoming;
       this.#usage.recordRequest(socket, outgoing, () => void socket.destroy());
       listener(incoming, outgoing);
-    }, options as ServerOptions);
+    }, options);
     http.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
-      if (beginsWebSocket(request)) {
-        this.#usage.recordUpgrade(stream);
-        webSockets.upgrade(request, stream, head);
-        return;
-      }
-      stream.unshift(withoutUpgrade(request, head));
-      this.#serveHttp1(stream);
+      this.#usage.recordUpgrade(stream);
+      webSockets.upgrade(request, stream, head);
     });
     return http;
   }
