@@ -26,7 +26,7 @@ const CALLERS: Readonly<Record<string, Call>> = {
   'the server library': (url, timeoutMs) =>
     createParley({ url, token: 'token', timeoutMs }).getUser({ user: 'ana' }),
   'the SDK’s sign-in': (url, timeoutMs) => requestJson('GET', '/', { url, timeoutMs }),
-  'the SDK’s host': viaFetch(platformHost().fetch),
+  'the SDK’s host': viaFetch(platformHost().fetch!),
 };
 
 describe('a dead TLS connection', () => {

@@ -1,5 +1,5 @@
 /** Converts the content of a sent or scheduled message to the protocol's form. */
-import { joinLines, splitText, TextWriter } from '../../../core/portable/markup/text-writer.ts';
+import { joinLines, splitText } from '../../../core/portable/markup/text-writer.ts';
 import { isScriptUrl } from '../../../core/portable/messages/script-url.ts';
 import * as limits from '../../../api/validation/limits.ts';
 import { CODE_LANGUAGE, CONTENT_RULES } from '../../../api/validation/content-rules.ts';
