@@ -133,7 +133,8 @@ describe('the owner of a database and a file store', () => {
       status = 404;
       await waitFor(
         async () => {
-          await assert.rejects(ana.create(Buffer.from('more'), PLAIN), /UNAVAILABLE/);
+          // The server exits once the check has failed.
+          await assert.rejects(ana.create(Buffer.from('more'), PLAIN), /UNAVAILABLE|hang up|ECONN/);
           return NO_FILES.test(server.log);
         },
         () => server.log,

@@ -1,3 +1,4 @@
+// @gate
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { MINUTE } from '../../../../core/units.ts';
