@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { BUNDLED_PACKAGE, loadUws } from '../../gateways/websocket/uws-library.ts';
 import { NOTICES } from './notices.ts';
@@ -67,6 +68,22 @@ describe('adding uWebSockets.js to a program', () => {
   it('rejects a copy that loads but does not carry the message', () => {
     writeFakeUws(release.repository, '1.2.3', 'data.slice(1)');
     assert.throws(() => add(release.repository), /did not echo the message/);
+  });
+
+  it('includes a copy with a warning if the C library is too old to check it', () => {
+    const error = "libc.so.6: version `GLIBC_2.38' not found";
+    writeFileSync(join(release.repository, 'uws.js'), `throw new Error("${error}");`);
+    const write = mock.method(process.stderr, 'write', () => true);
+    try {
+      add(release.repository);
+    } finally {
+      write.mock.restore();
+    }
+    assert.match(
+      String(write.mock.calls.at(-1)?.arguments[0]),
+      /^WARNING: .*not checked.*GLIBC_2\.38/,
+    );
+    assert.deepEqual(readdirSync(join(program, 'node_modules')), [BUNDLED_PACKAGE]);
   });
 
   it('can omit the library', () => {
