@@ -86,7 +86,7 @@ export async function runK6(
   const k6 = findK6(process.env['PATH'] ?? '');
   if (k6 === undefined) {
     process.stderr.write(
-      'k6 is not on the PATH, so nothing was run. With Go: go install go.k6.io/k6@latest\n',
+      'k6 is not on the PATH, so nothing was run. With Go: go install go.k6.io/k6/v2@latest\n',
     );
     return 1;
   }
