@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 662;
+export const MESSAGE_COUNT = 663;
 
 export type Messages = {
   commonPassword: string;
