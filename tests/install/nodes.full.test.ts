@@ -28,7 +28,9 @@ describe('npm start in a fresh clone', () => {
   for (const version of OLD_VERSIONS)
     it(`rejects Node ${version} in one line, before it installs anything`, () => {
       const cwd = join(folder, 'clone');
-      const { scripts } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'));
+      const { scripts } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8')) as {
+        scripts: Record<'start' | 'test' | 'parley' | 'build' | 'deb' | 'prepare', string>;
+      };
       const env = { PATH: `${installNode(folder, version)}:${String(process.env['PATH'])}` };
       // This machine's npm does not run on every old Node, so a shell runs the scripts.
       const commands = [scripts.start, scripts.test, scripts.parley, 'tools/parley.cjs status'];

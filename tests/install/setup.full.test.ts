@@ -32,8 +32,10 @@ describe('setup', function () {
     for (const folder of ['clients/sdk', 'clients/server-node', 'clients/react', 'clients/web'])
       writeManifest(folder, {});
     for (const name of ['ws', 'mocha']) writeManifest(`local/${name}`, { name });
-    const { start, cluster, parley } = JSON.parse(
-      readFileSync(join(ROOT, 'package.json'), 'utf8'),
+    const { start, cluster, parley } = (
+      JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+        scripts: Record<string, string>;
+      }
     ).scripts;
     writeManifest('.', {
       scripts: { start, cluster, parley },
