@@ -1,6 +1,6 @@
 // @requires git-history
 // @no-rerun
-// @covers services/import-export/import/store/group-dm services/import-export/import/store/imported-group services/import-export/imported-group broker/conversation/group-dm
+// @covers services/upgrades/group-dm services/import-export/import/store/imported-group services/import-export/imported-group broker/conversation/group-dm
 /** Group DMs that version 0.3.0 imported as ordinary groups become group DMs after the upgrade. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

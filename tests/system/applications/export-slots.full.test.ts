@@ -1,4 +1,4 @@
-// @covers services/import-export/export/export services/import-export/formats/export server/routes/export-
+// @covers services/import-export/export/export server/routes/export-
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { MediaClient } from '../../harness/users/media-client.ts';
