@@ -35,7 +35,13 @@ function createExports(key: Uint8Array): Exports {
   const conversation = { kind: 'group', name: 'talk', creatorUserId: '', pins: [] };
   const broker = {
     isQuarantined: async () => false,
-    readDetails: async () => ({ application: 0, key: '', founderUserIds: [] }),
+    readDetails: async () => ({
+      application: 0,
+      key: '',
+      founderUserIds: [],
+      removedUserIds: [],
+      restrictions: [],
+    }),
     journal: { readState: async () => ({ conversation, members: [] }) },
     pages: {
       messages: async (_: unknown, { after }: { after: number }) => ({
