@@ -362,7 +362,7 @@ describe('kinds that are not enabled yet', () => {
     const { a, id, shard } = direct;
     shard.settings({ featureLevel: 1 });
     const kind = buildSendCommand({ to: id, from: a, expireAfterS: 30 })[SEND_OFFSET.bodyKind] ?? 0;
-    // Older replicas would append a row for these kinds.
+    // A log at this level appended a row for these kinds.
     const known: readonly number[] = [BODY_KIND.message, BODY_KIND.edit, BODY_KIND.delete];
     assert.ok(!known.includes(kind), `${kind}`);
     for (let i = 0; i < 2; i++) {

@@ -201,7 +201,7 @@ describe('an imported conversation', () => {
     assert.equal(shard.machine.view(GROUP)?.getMembership(DAN), undefined);
   });
 
-  it('rejects that reaction while replicas of the previous release are in the cluster', () => {
+  it('rejects that reaction in a log from below its feature level', () => {
     const shard = new Shard();
     shard.settings({ featureLevel: FEATURE_LEVEL.kept });
     importGroup(shard);

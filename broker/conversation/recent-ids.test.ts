@@ -170,7 +170,7 @@ describe('recent message ids', () => {
     assert.deepEqual(flushedPages(), []);
   });
 
-  it('are not kept below their feature level, when replicas of the previous release apply the same log', () => {
+  it('are not kept in a log from below their feature level', () => {
     const shard = new Shard();
     shard.settings({ featureLevel: FEATURE_LEVEL.hardening - 1 });
     const publisher = new Publisher(shard);

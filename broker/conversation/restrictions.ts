@@ -96,7 +96,7 @@ export function bannedError(user: Uint8Array): Rejection {
 }
 
 /**
- * Checks the member at the cursor. The error reuses a final reason, because released clients retry a reason that they
+ * Checks the member at the cursor. The error reuses a final reason, because clients retry a reason that they
  * do not know and would deliver the message when the mute ends.
  */
 export function checkMute({

@@ -55,10 +55,10 @@ describe('device connection order', () => {
     const node = await TestNode.create({
       queries: (reads) => createQueryHandler(reads, NOOP_LOGGER, new VirtualTime()),
     });
-    const [one, other, older, elsewhere] = Array.from({ length: 4 }, () =>
+    const [one, other, silent, elsewhere] = Array.from({ length: 4 }, () =>
       node.connectGateway(),
     ) as [TestGateway, TestGateway, TestGateway, TestGateway];
-    for (const gateway of [one, other, older]) gateway.addRoutes([[11, ANA]]);
+    for (const gateway of [one, other, silent]) gateway.addRoutes([[11, ANA]]);
     elsewhere.addRoutes([[12, BO]]);
     const query = getCodec(ArrivalsQuerySchema);
     const queryPosition = (gateway: TestGateway, place: Arrival): number => {
@@ -73,7 +73,7 @@ describe('device connection order', () => {
     assert.equal(pushed?.handle, 11);
     const arrival = decodeArrival(pushed?.payload ?? new Uint8Array());
     assert.deepEqual({ ...arrival }, { device: PHONE, index: 5, count: 6 });
-    assert.deepEqual(older.getRecords(RECORD.arrival), []);
+    assert.deepEqual(silent.getRecords(RECORD.arrival), []);
     assert.deepEqual(elsewhere.getRecords(RECORD.arrival), []);
   });
 });

@@ -135,7 +135,7 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
     };
   return {
     ...shared,
-    // Released SDKs give a decrypted message the version `sequence + 1`, which must replace its encrypted copy.
+    // The SDK gives a decrypted message the version `sequence + 1`, which must replace its encrypted copy.
     ...(row.bodyKind === BODY_KIND.sealed && { changeSequence: row.sequence }),
     content: overlay.body.length === 0 ? row.body : buildEditedContent(overlay.body, row.body),
   };

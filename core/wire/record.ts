@@ -160,7 +160,7 @@ export const RECORD = {
    * missed pushes or a `resync`. `flags` is a RESUMED_FLAG value.
    */
   resumed: 28,
-  /** From a store to a gateway that has sent ROUTES_FLAG.mapVersions. `position` is the version of the store's map. */
+  /** From a store to a gateway, in place of the map of a large cluster. `position` is the version of the store's map. */
   mapVersion: 37,
   /** From a store to a gateway, after a split. `extra` is the shard count. It precedes every record that depends on that count. */
   shardCount: 38,

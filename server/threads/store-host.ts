@@ -457,17 +457,7 @@ export class StoreHost {
       resourceLimits: SMALL_HEAP,
     });
     this.#syncThread.on('error', (error: Error) => this.#fatal('the sync thread failed', error));
-    const remote = new RemoteWal(toSyncPort<SyncRequest, SyncReply>(port1), {
-      synced: (frame) => listener.synced(frame),
-      onSpaceChanged: (isLow) => listener.onSpaceChanged(isLow),
-      failed: (error) => {
-        this.#log.error(
-          'the log could not be written; exiting so that no unsynced write is acknowledged',
-          { cause: String(error) },
-        );
-        listener.failed(error);
-      },
-    });
+    const remote = new RemoteWal(toSyncPort<SyncRequest, SyncReply>(port1), listener);
     await remote.start();
     return remote;
   }

@@ -1,5 +1,5 @@
 // @gate
-/** The settings, database size and alerts of a 0.4.0 installation keep working. */
+/** The settings, database size and alerts of an existing installation keep working. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { globSync, renameSync } from 'node:fs';
@@ -35,7 +35,7 @@ describe('a server whose SMTP password has a bare percent sign', () => {
     assert.equal(spare, Number(row?.['max_connections']) - 40);
   });
 
-  it('logs the errors of both 0.4.0 and 0.5.0 when its log cannot be written', async () => {
+  it('exits and names the cause when its log cannot be written', async () => {
     const { server } = fixture;
     const { backend } = await fixture.createApplication('shop');
     await backend.call('PUT conversations/room', { name: 'Room' });
@@ -50,6 +50,6 @@ describe('a server whose SMTP password has a bare percent sign', () => {
     }));
     await backend.request('POST messages:batchSend', { messages }).catch(() => undefined);
     await waitFor(() => server.log.includes('the store cannot continue; exiting'), 'the exit');
-    assert.match(server.log, /the log could not be written; exiting so that no unsynced write/);
+    assert.match(server.log, /"task":"wal".*ENOENT.*the store cannot continue/);
   });
 });

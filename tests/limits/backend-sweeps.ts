@@ -68,7 +68,6 @@ export async function readContents(
   return contents;
 }
 
-/** Uses `url`, because the libraries of 0.4.0 have no method for downloads. */
 export async function fetchFile(call: Call, serverUrl: string, mediaId: string): Promise<Buffer> {
   const getFile = () => call<{ state: string; url: string }>('getFile', { mediaId });
   await waitFor(async () => (await getFile()).state === 'ready', 'the file', {

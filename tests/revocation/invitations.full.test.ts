@@ -182,15 +182,6 @@ describe('invitations', () => {
       await server.signUp('ann', server.readLastCode());
     });
 
-    it('expires for 0.5.0, whose statement does not check the expiry', async () => {
-      await server.admin.createInvite(2, server.terms);
-      const use =
-        'update signup_codes set uses_left = uses_left - 1 where uses_left > 0 returning 1';
-      assert.equal((await server.query(use)).length, 1);
-      await server.expireLinks();
-      assert.deepEqual(await server.query(use), []);
-    });
-
     it('ends if its recipient joined under 0.5.0', async () => {
       await server.signUpWithEmail('zoe', ZOE, await server.mail(ZOE));
       const code = await server.mail(ZOE);

@@ -110,10 +110,6 @@ describe('quiet Links', () => {
     void store.changeClusterMap({ kind: 'replicas', replicas: 3 });
     const { clusterMap, mapRequest } = await advance(200);
     assert.deepEqual([mapRequest, clusterMap], [5, 5 + 5]);
-    // A gateway that announces nothing receives the whole map.
-    const getMembers = (): readonly number[] => cluster.wanted;
-    cluster.network.dial({ scope: sixth.scope, node: sixth, role: 'gateway', getMembers }, 6);
-    assert.equal((await advance(1500))['clusterMap'], 1);
 
     await world.advanceUntilDone(async () => {
       await store.changeClusterMap({ kind: 'remove', id: 6 });

@@ -52,7 +52,7 @@ export interface NodeSettings {
   readonly connection: ConnectionLimits;
   /** The share of connections that gateways audit for missed pushes. The default is that of a real gateway. */
   readonly auditShare?: number;
-  /** If false, each node's list defines the cluster, as it does until an upgrade has finished. */
+  /** If false, each node's list defines the cluster, as it does before the first map. */
   readonly usesMap: boolean;
   /** If true, node IDs are sparse and need 16 bits, so the map is compressed. */
   readonly hasWideIds?: boolean;

@@ -168,7 +168,7 @@ describe('checks with the identity provider', () => {
     assert.equal((await fresh.stores.providerLinks.count()).limited, 1);
   });
 
-  it('starts an explicit limit of an earlier session when the upgrade is finished, and extends it during an outage', async () => {
+  it('starts an explicit limit of an earlier session at its first check, and extends it during an outage', async () => {
     const tokens = await signIn();
     await fresh.bench.query(
       fresh.target,

@@ -48,9 +48,6 @@ interface RecoveredStore {
 /** With scoped routes, Links take turns to receive progress. Resumes then repeat more, and journal consumers wake later. */
 export const PROGRESS_LINKS_MAX = 16;
 
-/** A gateway that has not announced ROUTES_FLAG.mapVersions within this time is older, and needs the whole map. */
-const ANNOUNCE_MS = 1000;
-
 interface EncodedMap {
   readonly map: ClusterMap;
   readonly header: RecordHeader;
@@ -66,8 +63,6 @@ export class Gateways {
   #isClosed = false;
   #clusterMap: ClusterMap | undefined;
   #encoded: EncodedMap | undefined;
-  /** The Links whose gateways fetch the map. */
-  readonly #fetching = new WeakSet<GatewayLink>();
   readonly #initialShards: number;
   #isQuiet = false;
   /** The Links that the next round visits even if it is not their turn. */
@@ -126,7 +121,6 @@ export class Gateways {
       onTyping: (conversation, user, state) => this.#handleTyping(conversation, user, state),
       onDeviceReport: (request, report) => this.#relay.onReport(gateway, request, report),
       onMapVersions: () => {
-        this.#fetching.add(gateway);
         if (isMapDelayed) this.#announceMap([gateway]);
       },
       onMapRequest: () => this.#writeMap(gateway),
@@ -152,10 +146,7 @@ export class Gateways {
     this.links.add(gateway);
     this.sendShardCount([gateway]);
     gateway.listen();
-    if (!isMapDelayed) return this.#writeMap(gateway);
-    this.#options.timers.after(ANNOUNCE_MS, () => {
-      if (this.links.has(gateway) && !this.#fetching.has(gateway)) this.#writeMap(gateway);
-    });
+    if (!isMapDelayed) this.#writeMap(gateway);
   }
 
   sendShardCount(links: Iterable<GatewayLink> = this.links): void {
@@ -176,10 +167,9 @@ export class Gateways {
   }
 
   #announceMap(links: Iterable<GatewayLink>): void {
-    const sendsVersion = this.#isQuiet;
     const header = { kind: RECORD.mapVersion, position: this.#clusterMap?.version ?? 0 };
     for (const link of links)
-      if (sendsVersion && this.#fetching.has(link)) link.out.begin(header, 0);
+      if (this.#isQuiet) link.out.begin(header, 0);
       else this.#writeMap(link);
   }
 

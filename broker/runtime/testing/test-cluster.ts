@@ -214,7 +214,6 @@ function getLinkKey(from: number, to: number, lane: PeerLane): string {
   return `${from} ${to} ${lane}`;
 }
 
-/** Replaces any record kind that the first multi-node version did not send or understand with an unknown kind. */
 /** A Link whose peer can disappear without notice. */
 class BreakableLink implements Link {
   readonly #link: MemoryLink;

@@ -78,7 +78,7 @@ describe('profile details on PostgreSQL', () => {
     assert.deepEqual([replaced.title, replaced.timeZone], ['Navigator', 'Asia/Tokyo']);
   });
 
-  it('survive a status change by an older node, without its predecessor’s emoji and expiry', async () => {
+  it('survive a status change that an earlier version stored, without its predecessor’s emoji and expiry', async () => {
     const { ann, bob } = await setUp();
     await query('create table saved as select user_id, details_sealed from users');
     await update(ann, { statusText: 'Back' });
@@ -138,15 +138,11 @@ describe('profile details on PostgreSQL', () => {
     assert.deepEqual([second?.title?.length, second?.timeZone], [100, undefined]);
   });
 
-  it('are hidden when an erasure starts, and removed even by an older node’s erasure', async () => {
+  it('are hidden when an erasure starts', async () => {
     const { ann, bob } = await setUp();
     const where = `where user_id = '${toUuid('usr', ann.userId)}'`;
     await query(`update users set kind = 'deleted' ${where}`);
     const seen = await fixture.node.identity.getUser(bob, ann.userId);
     assert.deepEqual([seen.title, seen.timeZone, pickStatus(seen)], [undefined, undefined, []]);
-    const read = `select details_sealed is null as is_erased from users ${where}`;
-    assert.deepEqual(await query(read), [{ is_erased: false }]);
-    await query(`update users set quiet_hours = '' ${where}`);
-    assert.deepEqual(await query(read), [{ is_erased: true }]);
   });
 });

@@ -20,7 +20,7 @@ function summarize(source: string | FormattedText): string[] {
 }
 
 describe('headings', () => {
-  it('are sent as their prefix and bold text, which released clients can show', () => {
+  it('are sent as their prefix and bold text, which any client can show', () => {
     assert.deepEqual(parseMarkup('## Plan'), {
       body: '## Plan',
       entities: [{ type: 'bold', offset: 3, length: 4 }],

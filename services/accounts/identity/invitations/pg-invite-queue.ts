@@ -137,7 +137,7 @@ const SET_MAILED: Statement = {
   text: `update account_claims set mailed_at = $2
     where user_id = (select user_id from signup_codes where code_hash = $1)`,
 };
-/** Version 0.5.0 leaves an address's other invitations open when its owner joins. */
+/** Data from 0.5.0 has open invitations for addresses whose owners have joined. */
 const END_JOINED: Statement = {
   name: 'invites_end_joined',
   text: `update signup_codes s set uses_left = 0 where ${IS_OPEN} and exists (select from user_mails m

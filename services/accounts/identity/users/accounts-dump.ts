@@ -121,8 +121,7 @@ export async function replaceTables(
 }
 
 /**
- * Inserts each batch into the table that `getTarget` returns, if any. Columns that an older dump lacks get their defaults,
- * as they do when an older node writes during a rolling upgrade.
+ * Inserts each batch into the table that `getTarget` returns, if any. Columns that an older dump lacks get their defaults.
  */
 export async function loadRows(
   session: DatabaseSession,

@@ -454,7 +454,6 @@ function mediaRejectedError(): ParleyError {
   );
 }
 
-/** Names within a conversation are ordered by their last 8 bytes. */
 function isTransient(error: ParleyError): boolean {
   const { retry } = getReasonRule(error.reason);
   return retry === 'backoff' || retry === 'wait';

@@ -236,7 +236,6 @@ export class PgProviderLinks {
     await this.#database.query(this.#release, [toUuid('usr', userId), null]);
   }
 
-  /** Records that every node rejects a suspended sign-up link. The record also holds while a node is unreachable. */
   /** Precedes the revocation at the session limit, so that the devices get the last push of an expired session. */
   async expireSessions(userId: UserId, timeMs: number): Promise<void> {
     await this.#database.query(EXPIRE_SESSIONS, [toUuid('usr', userId), new Date(timeMs)]);
