@@ -83,7 +83,7 @@ import { restoreClusterFile } from '../cluster/membership/restore-cluster.ts';
 import { CLIENTS_SHARE, stopAccounts, stopWorkers } from './shutdown-budget.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
-import { assertCanHold, withLevel } from '../cluster/membership/upgrade.ts';
+import { assertCanHold, assertCanHoldCopy, withLevel } from '../cluster/membership/upgrade.ts';
 import { FEATURE_LEVEL_MIN } from '../broker/conversation/features.ts';
 import { passStartupBarrier } from './startup-barrier.ts';
 import { recordUsedParts } from '../services/recovery/inventory/used-parts.ts';
@@ -250,13 +250,16 @@ export class ParleyNode {
     this.#keyFile = keyFile;
     if (keyFile.created) this.#options.onNewKeyFile(keyFile.path);
     const wrap = createSecretWrap(keyFile.secret);
-    assertCanHold(config, wrap);
+    if (!hasMarker(data.path, 'joining')) assertCanHold(config, wrap);
     this.#settings.restore();
     pinNodeNumber(data.path, config.nodeId);
     const links = this.#startLinks(keyFile);
     await (links?.discover(assertIsNew) ?? restoreClusterFile(config, keyFile.secret, assertIsNew));
-    // The cluster file may just have been copied from another node or from media storage.
-    assertCanHold(config, wrap);
+    await assertCanHoldCopy(config, wrap, () =>
+      this.#options.membership.knownBrokers.map(
+        async (node) => (await this.#clusterService.getCalls(node).getFeatureLevel({})).level,
+      ),
+    );
     const place = { dataDir: data.path, isNew: data.isNew, shards: config.shards };
     const made = { beginsOnEngine: !config.logUrl.isEmpty(), brokers: config.clusterNodes.length };
     const stored = openCluster({ ...place, ...made, wrap, clock: REAL_CLOCK, random: REAL_RANDOM });

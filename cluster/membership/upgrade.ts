@@ -27,6 +27,23 @@ export function assertCanHold(config: Config, wrap: SecretWrap): void {
 }
 
 /**
+ * Like `assertCanHold`, after a node has found its cluster. The file that a joining node copies can understate the level:
+ * a 0.7.0 broker hands out the file that it had at startup, and the copy in media storage keeps its first level.
+ */
+export async function assertCanHoldCopy(
+  config: Config,
+  wrap: SecretWrap,
+  queryBrokerLevels: () => readonly Promise<number>[],
+): Promise<void> {
+  try {
+    assertCanHold(config, wrap);
+  } catch (error) {
+    const levels = await Promise.all(queryBrokerLevels().map((level) => level.catch(() => 0)));
+    if (!levels.some((level) => level >= FEATURE_LEVEL_MIN)) throw error;
+  }
+}
+
+/**
  * Returns the cluster with the feature level to use for this run. The level must be persisted before it is advertised
  * or used.
  */

@@ -5,11 +5,12 @@
 /** Starts this version on the data and backups of a 0.6.0 cluster: three brokers, and a node that only serves. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { getRelease } from '../../tools/releases.ts';
+import { getRelease, LATEST_RELEASE } from '../../tools/releases.ts';
 import { BackedUpCluster, WAIT } from '../cluster/backed-up-cluster.ts';
 import { HOLD, assertStartFails, runDataset } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
@@ -118,6 +119,25 @@ describe('a cluster of version 0.6.0', function () {
     for (const id of [2, GATEWAY]) assert.doesNotMatch(cluster.node(id).log, /not serving yet/);
     await cluster.start([3]);
     await cluster.assertTexts(GATEWAY, ['before', 'after']);
+  });
+
+  it('can hold its upgrade from 0.7.0, whose brokers still hand out the former level', async () => {
+    const latest = await extractRelease(LATEST_RELEASE.commit);
+    for (const id of NODES) {
+      await cluster.node(id).stop();
+      cluster.node(id).command = latest;
+    }
+    await cluster.start(NODES);
+    await cluster.assertTexts(GATEWAY, ['before']);
+
+    for (const id of [GATEWAY, 3]) {
+      await cluster.node(id).stop();
+      rmSync(cluster.node(id).dataDir, { recursive: true });
+      installCurrentVersion([id]);
+      await cluster.start([id], HOLD);
+    }
+    await cluster.waitForReplicas(BROKERS);
+    await assertWhole();
   });
 
   it('is restored whole from its backup', async () => {
