@@ -18,6 +18,8 @@ export function decodeStrictly(
   try {
     const decoder = new TextDecoder(readByteOrderMark(bytes) ?? charset, { fatal: true });
     const text = decoder.decode(bytes, { stream: isPartial });
+    // Regional encodings turn some unassigned bytes into control characters, such as Windows' additions to EUC-KR.
+    if (!decoder.encoding.startsWith('utf-') && /[\x80-\x9f]/.test(text)) return undefined;
     // UTF-16 without a mark can be valid UTF-8, and UTF-32 starts with the mark of UTF-16. Both decode with NULs.
     return text.includes('\0') ? undefined : text;
   } catch {

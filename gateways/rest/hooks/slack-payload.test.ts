@@ -133,4 +133,18 @@ describe('the body of an incoming webhook', () => {
     const iso2022 = '{"text":"\u001b$BL>A0\u001b(B"}';
     assert.equal(await readText(iso2022, 'application/json; charset=ISO-2022-JP'), '名前');
   });
+
+  it('rejects text that the declared charset would garble', async () => {
+    // A Korean syllable that Windows added to EUC-KR, and the quotation marks of Windows-1250.
+    for (const [charset, text] of [
+      ['euc-kr', '\x8cc\xb9\xe6'],
+      ['iso-8859-2', '\x84tak\x94'],
+    ])
+      await assert.rejects(
+        readText(Buffer.from(`{"text":"${text}"}`, 'latin1'), `text/plain; charset=${charset}`),
+        { words: /Send UTF-8/ },
+      );
+    const korean = Buffer.from('{"text":"\xb9\xe6"}', 'latin1');
+    assert.equal(await readText(korean, 'text/plain; charset=euc-kr'), '방');
+  });
 });

@@ -16,7 +16,7 @@ const STRING_OR_TRAILING_COMMA =
 const ESCAPE_OR_RAW = /\\[^]|"|[^ -\uffff]/g;
 const CHARSET = /;\s*charset="?([\w-]+)/i;
 const WRONG_ENCODING =
-  'invalid_payload: the body is not valid UTF-8. Send UTF-8, or name the encoding with charset in the Content-Type header';
+  'invalid_payload: the body is neither UTF-8 nor text in its declared charset. Send UTF-8, or name the encoding with charset in the Content-Type header';
 
 /** An error that carries Slack's error code, since that is what tools check for. */
 export class SlackError extends ParleyError {
