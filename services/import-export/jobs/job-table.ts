@@ -32,11 +32,8 @@ export function toArchiveKey(jobId: string): string {
 
 /** The table may not exist. */
 export async function hasUnfinishedJob(database: Database): Promise<boolean> {
-  return (
-    (await selectIfExists(database, 'import_jobs', `not (${HAS_ENDED}) as is_unfinished`))[0]?.[
-      'is_unfinished'
-    ] === true
-  );
+  const [job] = await selectIfExists(database, 'import_jobs', `${HAS_ENDED} as has_ended`);
+  return job?.['has_ended'] === false;
 }
 
 export class JobTable {

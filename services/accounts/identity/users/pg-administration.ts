@@ -86,7 +86,6 @@ export interface UserRecord {
   readonly lockCause?: LockCause;
 }
 
-/** How much file storage a user is using. */
 /** An invite for PARLEY_SIGNUP=invite, without its code. */
 export interface InviteRecord extends InviteDelivery {
   /** A prefix of the code's hash, which identifies the code without revealing it. */
