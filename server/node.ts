@@ -301,7 +301,7 @@ export class ParleyNode {
     // Opening the accounts migrates their database and starts jobs, so it must also wait.
     if ((cluster.shardLevel ?? 0) < FEATURE_LEVEL_MIN) {
       await startStoreOnce();
-      await this.#passBarrier(cluster, stored.level < FEATURE_LEVEL_MIN, wrap);
+      await this.#passBarrier(cluster, cluster.shardLevel === 0, wrap);
     }
     const keys = runsServices ? this.#openAccounts(wrap, guard) : undefined;
     if (keys !== undefined) this.#watchLosses(cluster, guard);

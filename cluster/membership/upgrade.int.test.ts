@@ -20,7 +20,7 @@ import { assertCanHold, withLevel } from './upgrade.ts';
 
 const ID = '00'.repeat(16);
 const BEFORE = `{"version":1,"clusterId":"${ID}","epoch":5,"shards":2,"sealed":"AQI="}\n`;
-const FINISHED = `{"version":2,"level":${FEATURE_LEVEL_MAX},"clusterId":"${ID}","epoch":5,"shards":2,"hashKey":"AQI="}\n`;
+const FINISHED = `{"version":2,"level":${FEATURE_LEVEL_MAX},"shardLevel":0,"clusterId":"${ID}","epoch":5,"shards":2,"hashKey":"AQI="}\n`;
 
 describe('the feature level of a data directory', () => {
   const wrap: SecretWrap = { wrap: (bytes) => bytes, unwrap: (bytes) => bytes };

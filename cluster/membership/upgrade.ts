@@ -60,5 +60,6 @@ export function withLevel(stored: Cluster, upgrade: Config['upgrade'], log: Logg
       'the upgrade is finished on this node: older versions can no longer open this data',
       levels,
     );
+  if (stored.level < FEATURE_LEVEL_MIN) return { ...stored, level, shardLevel: 0 };
   return level === stored.level ? stored : { ...stored, level };
 }

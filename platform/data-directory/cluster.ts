@@ -57,7 +57,10 @@ export interface Cluster {
    * use the data.
    */
   readonly level: number;
-  /** A feature level that every shard is known to have reached. Absent until a node has confirmed one. */
+  /**
+   * A feature level that every shard is known to have reached. Absent until a node has confirmed one. It is 0 while data
+   * from before 0.7.0 is being raised, so that a restarted node still waits for the old nodes to stop.
+   */
   readonly shardLevel?: number;
 }
 

@@ -108,6 +108,30 @@ describe('a cluster of version 0.6.0', function () {
     await assertWhole();
   });
 
+  it('waits for an old gateway to stop, also after a restart', async () => {
+    await Promise.all(BROKERS.map((id) => cluster.node(id).stop()));
+    installCurrentVersion(NODES);
+    for (const id of BROKERS) cluster.node(id).spawn();
+    const reason = /waiting for nodes that run a version before 0\.7\.0.* stop node 4 /;
+    await waitForLog(1, reason);
+
+    await cluster.node(1).kill();
+    cluster.node(1).spawn();
+    const readReadiness = (): Promise<string> =>
+      fetch(`${cluster.node(1).url}/readyz`).then((response) => response.text(), String);
+    await waitFor(
+      async () => cluster.node(1).readyLine !== '' || reason.test(await readReadiness()),
+      '/readyz',
+      WAIT,
+    );
+    assert.equal(cluster.node(1).readyLine, '');
+
+    await cluster.node(GATEWAY).stop();
+    await cluster.start([GATEWAY]);
+    await waitFor(() => cluster.node(1).readyLine !== '', 'node 1', WAIT);
+    await assertWhole();
+  });
+
   it('opens whole after a kill, and then starts without a majority of its brokers', async () => {
     await Promise.all(NODES.map((id) => cluster.node(id).kill()));
     installCurrentVersion(NODES);
