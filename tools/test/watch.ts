@@ -1,5 +1,5 @@
 /** Watch mode: reports which source files changed, and finds the tests that import them. */
-import { existsSync, readFileSync, watch } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, watch, type FSWatcher } from 'node:fs';
 import { join, posix } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isSourcePath, type TestFile } from './test-files.ts';
@@ -11,13 +11,32 @@ import { isSourcePath, type TestFile } from './test-files.ts';
 const DEBOUNCE_MS = 150;
 const RELATIVE_IMPORT = /(?:from|import\(?)\s*['"](\.[^'"]+)['"]/g;
 
-/** Yields the paths that changed since the previous yield, including changes made while the consumer was busy. */
+/**
+ * Yields the paths that changed since the previous yield, including changes made while the consumer was busy. Each
+ * folder has its own watcher, because Node 22's recursive watcher stops tracking a file after an editor replaces it.
+ */
 export function watchSources(root: string, signal: AbortSignal): AsyncIterable<Set<string>> {
   let changed = new Set<string>();
-  const ignore = (path: string): boolean => !isSourcePath(path);
-  watch(root, { recursive: true, ignore, signal }, (_event, path) => {
-    if (path !== null) changed.add(path);
-  });
+  const watchers = new Map<string, FSWatcher>();
+  const watchFolder = (folder: string): void => {
+    watchers.get(folder)?.close();
+    const watcher = watch(join(root, folder), { signal }, (event, name) => {
+      const path = posix.join(folder, name ?? '');
+      if (!isSourcePath(path)) return;
+      changed.add(path);
+      const isFolder = statSync(join(root, path), { throwIfNoEntry: false })?.isDirectory();
+      if (event === 'rename' && isFolder === true) watchFolder(path);
+    });
+    watchers.set(
+      folder,
+      watcher.on('error', () => watcher.close()),
+    );
+    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
+      const path = posix.join(folder, entry.name);
+      if (entry.isDirectory() && isSourcePath(path)) watchFolder(path);
+    }
+  };
+  watchFolder('');
   return (async function* () {
     while (!signal.aborted) {
       const before = changed.size;
