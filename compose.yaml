@@ -53,7 +53,7 @@ services:
   # Optional: see docs/operate/opensearch.md. It has no password, so do not publish its port.
   opensearch:
     profiles: [opensearch]
-    image: opensearchproject/opensearch:2.19.4
+    image: opensearchproject/opensearch:3.4.0
     restart: unless-stopped
     environment:
       discovery.type: single-node

@@ -1,7 +1,7 @@
 /** Runs a real OpenSearch or Elasticsearch from Maven Central on 127.0.0.1, with TLS and the role from the manual. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -15,7 +15,7 @@ import { parseSearchUrl } from '../../platform/outbound/search-url.ts';
 import { findJava17 } from '../../tools/test/requirements.ts';
 import { JVM_OPTIONS, MAVEN_ENV } from '../jvm-options.ts';
 
-const VERSIONS = { opensearch: '2.19.4', elasticsearch: '8.15.5' } as const;
+const VERSIONS = { opensearch: '3.4.0', elasticsearch: '8.15.5' } as const;
 export type Product = keyof typeof VERSIONS;
 
 /** The bcrypt hash of `s@cret`. */
@@ -51,7 +51,7 @@ export class EngineUnderTest {
       `org.${product}.distribution.integ-test-zip:${product}:${VERSIONS[product]}`,
       this.#directory,
     );
-    const java = findJava17();
+    const java = product === 'opensearch' ? 'java' : findJava17();
     if (java === undefined)
       throw new Error(`${product} needs Java 17: install it or set JAVA_HOME`);
     const { stderr } = await this.#run(java, '-XshowSettings:properties', '-version');
@@ -70,7 +70,13 @@ export class EngineUnderTest {
     this.#port = await findFreePort();
     this.#writeConfig(
       'jvm.options',
-      [...JVM_OPTIONS, '-Xms512m', '-Xmx512m', `-Djava.io.tmpdir=${this.#directory}`].join('\n'),
+      [
+        ...JVM_OPTIONS,
+        '-Xms512m',
+        '-Xmx512m',
+        `-Djava.io.tmpdir=${this.#directory}`,
+        ...(product === 'opensearch' ? ['-javaagent:agent/opensearch-agent.jar'] : []),
+      ].join('\n'),
     );
     this.#writeConfig(`${product}.yml`, {
       'network.host': '127.0.0.1',
@@ -128,10 +134,13 @@ export class EngineUnderTest {
   }
 
   async #configureOpenSearch(): Promise<object> {
+    const plugin = join(this.#home, 'plugins/opensearch-security');
     await this.#unpack(
       `org.opensearch.plugin:opensearch-security:${VERSIONS.opensearch}.0`,
-      join(this.#home, 'plugins/opensearch-security'),
+      plugin,
     );
+    // The plugin extends workload management, whose modules this minimal distribution lacks.
+    appendFileSync(join(plugin, 'plugin-descriptor.properties'), '\nextended.plugins=\n');
     const basic = {
       http_enabled: true,
       order: 0,
@@ -147,7 +156,7 @@ export class EngineUnderTest {
       internal_users: { parley: { hash: PASSWORD_HASH } },
       roles: { parley: role },
       roles_mapping: { parley: { users: ['parley'] } },
-      ...{ action_groups: {}, tenants: {}, nodes_dn: {}, whitelist: {}, allowlist: {} },
+      ...{ action_groups: {}, tenants: {}, nodes_dn: {}, allowlist: {} },
     };
     mkdirSync(join(this.#home, 'config/opensearch-security'));
     for (const [name, content] of Object.entries(files))

@@ -1,4 +1,4 @@
-// @requires java-17 jdk maven openssl
+// @requires jdk maven openssl
 // @covers services/indexes/search
 /** Tests search in a real OpenSearch. The soak tier adds Elasticsearch and the slow faults. */
 import assert from 'node:assert/strict';

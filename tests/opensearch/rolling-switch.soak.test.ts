@@ -1,4 +1,4 @@
-// @requires java-17 jdk maven openssl
+// @requires jdk maven openssl
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';

@@ -167,7 +167,7 @@ export function chooseInstallScope(names: readonly string[]): 'gate' | 'all' | '
   return names.every((name) => GATE_SCOPE.includes(name)) ? 'gate' : 'all';
 }
 
-/** Cassandra 5, OpenSearch 2 and Elasticsearch 8.15 do not start on Java 25. */
+/** Cassandra 5 and Elasticsearch 8.15 do not start on Java 25. */
 export function findJava17(): string | undefined {
   return ['java', ...listJavaHomes().map((home) => join(home, 'bin/java'))].find((java) =>
     /version "17\b/.test(spawnSync(java, ['-version'], { encoding: 'utf8' }).stderr),
