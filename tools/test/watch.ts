@@ -13,7 +13,8 @@ const RELATIVE_IMPORT = /(?:from|import\(?)\s*['"](\.[^'"]+)['"]/g;
 
 /**
  * Yields the paths that changed since the previous yield, including changes made while the consumer was busy. Each
- * folder has its own watcher, because Node 22's recursive watcher stops tracking a file after an editor replaces it.
+ * folder has its own watcher, because Node's recursive watcher loses changes on Linux: 26.0 after an editor replaces a
+ * file, and 26.15 after a folder is deleted and created again, as when you switch branches.
  */
 export function watchSources(root: string, signal: AbortSignal): AsyncIterable<Set<string>> {
   let changed = new Set<string>();
