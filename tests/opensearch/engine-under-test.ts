@@ -47,8 +47,9 @@ export class EngineUnderTest {
 
   async install(): Promise<void> {
     const product = this.#product;
-    await this.#unpack(
-      `org.${product}.distribution.integ-test-zip:${product}:${VERSIONS[product]}`,
+    await this.#fetchArtifact(
+      'unpack',
+      `org.${product}.distribution.integ-test-zip:${product}:${VERSIONS[product]}:zip`,
       this.#directory,
     );
     const java = product === 'opensearch' ? 'java' : findJava17();
@@ -135,12 +136,14 @@ export class EngineUnderTest {
 
   async #configureOpenSearch(): Promise<object> {
     const plugin = join(this.#home, 'plugins/opensearch-security');
-    await this.#unpack(
-      `org.opensearch.plugin:opensearch-security:${VERSIONS.opensearch}.0`,
+    await this.#fetchArtifact(
+      'unpack',
+      `org.opensearch.plugin:opensearch-security:${VERSIONS.opensearch}.0:zip`,
       plugin,
     );
-    // The plugin extends workload management, whose modules this minimal distribution lacks.
+    // The plugin extends rule-framework, which this minimal distribution lacks, and inherits Commons Collections from it.
     appendFileSync(join(plugin, 'plugin-descriptor.properties'), '\nextended.plugins=\n');
+    await this.#fetchArtifact('copy', 'org.apache.commons:commons-collections4:4.6.0', plugin);
     const basic = {
       http_enabled: true,
       order: 0,
@@ -208,13 +211,13 @@ export class EngineUnderTest {
     );
   }
 
-  async #unpack(artifact: string, into: string): Promise<void> {
+  async #fetchArtifact(goal: 'copy' | 'unpack', artifact: string, into: string): Promise<void> {
     await this.#run(
       'mvn',
       '-q',
       '-B',
-      'org.apache.maven.plugins:maven-dependency-plugin:unpack',
-      `-Dartifact=${artifact}:zip`,
+      `org.apache.maven.plugins:maven-dependency-plugin:${goal}`,
+      `-Dartifact=${artifact}`,
       `-DoutputDirectory=${into}`,
     );
   }
