@@ -3,10 +3,9 @@
  * stream, so all later requests would join a connection whose host has vanished. Browsers detect that by themselves.
  */
 
-type Dispatch = (options: object, handler: unknown) => boolean;
-
+/** A program's own dispatcher needs no other method. */
 interface Dispatcher {
-  compose(intercept: (dispatch: Dispatch) => Dispatch): object;
+  dispatch(options: object, handler: unknown): boolean;
 }
 
 /** undici documents this key. Its dispatcher follows NODE_USE_ENV_PROXY and the program's `setGlobalDispatcher`. */
@@ -17,13 +16,13 @@ export function getHttp1Option(): { readonly dispatcher: object } | undefined {
   // Node creates its dispatcher on the first access to `Response`.
   if (typeof Response === 'undefined') return undefined;
   const shared = Reflect.get(globalThis, GLOBAL_DISPATCHER) as Dispatcher | undefined;
-  return (
-    shared && {
-      dispatcher: shared.compose(
-        (dispatch) => (options, handler) => dispatch({ ...options, allowH2: false }, handler),
-      ),
-    }
-  );
+  if (shared === undefined) return undefined;
+  const dispatch: Dispatcher['dispatch'] = (options, handler) =>
+    shared.dispatch({ ...options, allowH2: false }, handler);
+  // undici also reads properties of the dispatcher, such as `isMockActive`.
+  const get = (target: Dispatcher, key: string | symbol): unknown =>
+    key === 'dispatch' ? dispatch : Reflect.get(target, key);
+  return { dispatcher: new Proxy(shared, { get }) };
 }
 
 export const platformFetch: typeof fetch = (input, init) =>

@@ -7,6 +7,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { createParley } from '@parley/server';
 import { afterEach, beforeEach, describe, it } from 'mocha';
+import { getGlobalDispatcher, setGlobalDispatcher, type Dispatcher } from 'undici';
 import { webSocketTransport } from '../../clients/sdk/src/connection/websocket.ts';
 import { platformHost } from '../../clients/sdk/src/host.ts';
 import { requestJson } from '../../clients/sdk/src/protocol/rest-request.ts';
@@ -98,6 +99,17 @@ describe('a dead TLS connection', () => {
     } finally {
       restore();
       proxy.close();
+    }
+  });
+
+  it('fails only one call through a program’s own dispatcher, which has only `dispatch`', async () => {
+    const original = getGlobalDispatcher();
+    const dispatch: Dispatcher['dispatch'] = (...args) => original.dispatch(...args);
+    setGlobalDispatcher({ dispatch } as Dispatcher);
+    try {
+      await checkRecovery(viaFetch(platformHost().fetch));
+    } finally {
+      setGlobalDispatcher(original);
     }
   });
 

@@ -112,6 +112,23 @@ describe('WebSocket transport', () => {
     assert.deepEqual(closed, [4005]);
   });
 
+  it('connects on an edge runtime, whose process.getBuiltinModule throws', () => {
+    const key = Symbol.for('undici.globalDispatcher.2');
+    const { getBuiltinModule } = process;
+    // Node creates its dispatcher on the first access to `Response`.
+    assert.ok(Response);
+    const dispatcher: unknown = Reflect.get(globalThis, key);
+    Reflect.set(globalThis, key, undefined);
+    process.getBuiltinModule = () => assert.fail('not supported in the Edge Runtime');
+    FakeSocket.last = undefined;
+    try {
+      assert.deepEqual(openSocket().socket.protocols, ['parley.v1.json']);
+    } finally {
+      Reflect.set(globalThis, key, dispatcher);
+      process.getBuiltinModule = getBuiltinModule;
+    }
+  });
+
   it('treats a throwing constructor as a failed attempt instead of propagating the exception', async () => {
     const throwing = class {
       constructor() {

@@ -46,8 +46,10 @@ export function webSocketTransport(socket?: SocketConstructor): Transport {
 /** Only Node's own WebSocket takes options in place of the protocols. */
 function openSocket(make: SocketConstructor, url: string): SocketLike {
   const protocols = [SUBPROTOCOL];
-  const isNode = make === (globalThis as NodeGlobals).process?.getBuiltinModule?.('http').WebSocket;
-  return new make(url, isNode ? ({ protocols, ...getHttp1Option() } as never) : protocols);
+  const option = getHttp1Option();
+  // Outside Node, `getBuiltinModule` can be a polyfill that throws or returns undefined.
+  const http = option && (globalThis as NodeGlobals).process?.getBuiltinModule?.('http');
+  return new make(url, make === http?.WebSocket ? ({ protocols, ...option } as never) : protocols);
 }
 
 /** Converts `https://host` to `wss://host/v1/ws`. A ws: URL is returned unchanged. */
