@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { afterEach, beforeEach, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { BUNDLED_PACKAGE, loadUws } from '../../gateways/websocket/uws-library.ts';
 import { NOTICES } from './notices.ts';
 import { UWS_BINARY, writeFakeUws } from './testing/fake-uws.ts';
@@ -84,6 +85,17 @@ describe('adding uWebSockets.js to a program', () => {
       /^WARNING: .*not checked.*GLIBC_2\.38/,
     );
     assert.deepEqual(readdirSync(join(program, 'node_modules')), [BUNDLED_PACKAGE]);
+  });
+
+  it('checks a copy without the build machine’s proxy', async () => {
+    const { env } = process;
+    const proxy = `http://127.0.0.1:${await findFreePort()}`;
+    process.env = { ...env, NODE_USE_ENV_PROXY: '1', http_proxy: proxy, no_proxy: 'example.org' };
+    try {
+      assert.doesNotThrow(() => add('yes'));
+    } finally {
+      process.env = env;
+    }
   });
 
   it('can omit the library', () => {

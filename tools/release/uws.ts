@@ -78,6 +78,8 @@ export function addUws(program: string, { source, node, release = UWS_RELEASE }:
 function probe(node: string, folder: string): void {
   const { status, signal, stderr, error } = spawnSync(node, [PROBE, folder], {
     encoding: 'utf8',
+    // With NODE_USE_ENV_PROXY, Node would send even a loopback connection to the proxy.
+    env: { ...process.env, no_proxy: '*' },
     timeout: PROBE_MS_MAX,
   });
   if (status === 0) return log(`${NAME} loads and carries a message.`);
