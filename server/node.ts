@@ -325,7 +325,10 @@ export class ParleyNode {
     return this.#addresses;
   }
 
-  /** During a long wait, the HTTP port reports the reason. */
+  /**
+   * During a long wait, the HTTP port reports the reason. It then stays open until the node serves, because Kubernetes
+   * kills a pod whose /livez stops responding, and the database's migrations can take minutes.
+   */
   async #passBarrier(cluster: Cluster, hasOldData: boolean, wrap: SecretWrap): Promise<void> {
     const { config, log } = this.#options;
     await passStartupBarrier({
@@ -342,8 +345,6 @@ export class ParleyNode {
       isStopping: () => this.#isStopping,
     });
     this.#startupState = 'starting';
-    this.#health?.stop();
-    this.#health = undefined;
     try {
       saveShardLevel(config.dataDir, FEATURE_LEVEL_MIN, wrap);
     } catch (error) {
@@ -446,6 +447,7 @@ export class ParleyNode {
     const { config, log } = this.#options;
     // Import lazily, because this module pulls in the entire HTTP layer, which this thread does not otherwise need.
     const { HealthPort } = await import('./health-port.ts');
+    this.#health?.stop();
     this.#health = new HealthPort({
       config,
       log,
@@ -471,6 +473,8 @@ export class ParleyNode {
     this.#gateway = gateway;
     this.#connectWorkers(cluster, this.#grpc.stores, guard);
     await copyPolicies(this.#options.applications, gateway.calls, log);
+    this.#health?.stop();
+    this.#health = undefined;
     const ports = await gateway.start();
     this.#accountWatcher.start(this.#probe);
     this.#clusterService.watchGateways((others) => gateway.calls.setRemoteGateways(others));

@@ -9,7 +9,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, it } from 'mocha';
+import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { MIGRATION_LOCK } from '../../platform/database/migrate.ts';
 import { getRelease, LATEST_RELEASE } from '../../tools/releases.ts';
 import { BackedUpCluster, WAIT } from '../cluster/backed-up-cluster.ts';
 import { HOLD, assertStartFails, runDataset } from './upgrade-steps.ts';
@@ -52,6 +54,28 @@ describe('a cluster of version 0.6.0', function () {
     await runDataset('check', cluster.node(1).url, cluster.root);
     await cluster.send(GATEWAY, 'after');
     await cluster.assertTexts(1, ['before', 'after']);
+  }
+
+  /** Kubernetes kills a pod whose /livez responded once and then stays silent for a minute. */
+  async function startWithSlowMigration(): Promise<void> {
+    const { url } = cluster.node(GATEWAY);
+    const readState = async (): Promise<string> => (await fetch(`${url}/readyz`)).text();
+    const waitForState = (state: RegExp): Promise<void> =>
+      waitFor(async () => state.test(await readState().catch(String)), `${state}`, WAIT);
+    const database = new pg.Client(cluster.storage['PARLEY_POSTGRES_URL']);
+    await database.connect();
+    const starts = [];
+    try {
+      await database.query('select pg_advisory_lock($1)', [MIGRATION_LOCK]);
+      starts.push(cluster.start([GATEWAY]));
+      await waitForState(/waiting for shards/);
+      starts.push(cluster.start([1, 3]));
+      await waitForState(/starting/);
+      assert.equal((await fetch(`${url}/livez`)).status, 200);
+    } finally {
+      await database.end();
+      await Promise.all(starts);
+    }
   }
 
   beforeEach(async () => {
@@ -104,7 +128,7 @@ describe('a cluster of version 0.6.0', function () {
     await cluster.node(3).stop();
     await waitForLog(2, /start brokers 1, 3/);
     installCurrentVersion([3]);
-    await cluster.start([1, 3, GATEWAY]);
+    await startWithSlowMigration();
     await assertWhole();
   });
 
