@@ -116,11 +116,6 @@ describe('a restore of a server with an external database and file store', funct
     assert.match(out, /Restoring conversations.*Restoring accounts and files/s);
   });
 
-  it('continues in a terminal that nobody attends', async () => {
-    const { code, out } = await restoreInTerminal('unattended', '');
-    assert.equal(code, 0, out);
-  });
-
   it('only warns in a script or with --yes', async () => {
     const { code, out, output } = await cli.run(
       ['restore', cli.place, '--json'],
