@@ -107,7 +107,7 @@ describe('a dead TLS connection', () => {
     const dispatch: Dispatcher['dispatch'] = (...args) => original.dispatch(...args);
     setGlobalDispatcher({ dispatch } as Dispatcher);
     try {
-      await checkRecovery(viaFetch(platformHost().fetch));
+      await checkRecovery(viaFetch(platformHost().fetch!));
     } finally {
       setGlobalDispatcher(original);
     }

@@ -60,7 +60,7 @@ describe('a cluster of version 0.6.0', function () {
   async function startWithSlowMigration(): Promise<void> {
     const { url } = cluster.node(GATEWAY);
     const readState = async (): Promise<string> => (await fetch(`${url}/readyz`)).text();
-    const waitForState = (state: RegExp): Promise<void> =>
+    const waitForState = (state: RegExp): Promise<unknown> =>
       waitFor(async () => state.test(await readState().catch(String)), `${state}`, WAIT);
     const database = new pg.Client(cluster.storage['PARLEY_POSTGRES_URL']);
     await database.connect();
