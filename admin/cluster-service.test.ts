@@ -218,3 +218,17 @@ describe('cluster admin service', () => {
     assert.equal(await getUrl(own), 'https://gw1.example');
   });
 });
+
+describe('the report of a node', () => {
+  it('does not count a follower as well before it votes', async () => {
+    const options = createOptions(new Uint8Array());
+    const followers = [false, true].map((isLearner) => ({ isLearner, isHealthy: true, behind: 0 }));
+    const report = async (): Promise<object> => ({ shards: [{ shard: 0, leader: 1, followers }] });
+    const service = new ClusterService({ ...options, store: () => ({ report }) as never });
+    const { replicas = [] } = await service.getNode({});
+    assert.deepEqual(
+      replicas[0]?.followers?.map(({ well }) => well),
+      [true, false],
+    );
+  });
+});

@@ -239,10 +239,10 @@ export class ClusterService implements ClusterHandlers {
         shard,
         leader,
         stopped: hasFailed,
-        followers: followers.map(({ replica, behind, isHealthy }) => ({
+        followers: followers.map(({ replica, behind, isHealthy, isLearner }) => ({
           node: replica,
           entriesBehind: behind,
-          well: isHealthy,
+          well: isHealthy && isLearner !== true,
         })),
       })),
     };

@@ -147,7 +147,7 @@ export class BackedUpCluster {
       assert.ok(response.status < 300 || response.status >= 500, text);
       return response.status < 300;
     };
-    await waitFor(isServed, route, WAIT);
+    await waitFor(isServed, () => `${route}: ${text}`, WAIT);
     return text;
   }
 

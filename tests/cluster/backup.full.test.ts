@@ -2,7 +2,7 @@
 // @no-rerun
 /** Backs up a cluster that grew to four brokers without a database and one gateway, and restores it in several shapes. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -168,6 +168,7 @@ describe('backups of a grown cluster', function () {
 
   it('follow the growth of a cluster, without a failure on the starting nodes', async () => {
     await cluster.loseEverything();
+    rmSync(join(cluster.root, 'key.installation'));
     createNodes();
     const settings = { PARLEY_BACKUP_TO: join(cluster.root, 'growth') };
     await cluster.start([2], settings);

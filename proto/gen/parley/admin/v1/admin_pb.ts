@@ -567,7 +567,7 @@ export type Follower = Message<"parley.admin.v1.Follower"> & {
   entriesBehind: bigint;
 
   /**
-   * True if the follower is responding and every entry it is missing is still in the leader's log.
+   * True if the follower votes, is responding, and every entry it is missing is still in the leader's log.
    *
    * @generated from field: bool well = 3;
    */
