@@ -225,10 +225,8 @@ describe('the report of a node', () => {
     const followers = [false, true].map((isLearner) => ({ isLearner, isHealthy: true, behind: 0 }));
     const report = async (): Promise<object> => ({ shards: [{ shard: 0, leader: 1, followers }] });
     const service = new ClusterService({ ...options, store: () => ({ report }) as never });
-    const { replicas = [] } = await service.getNode({});
-    assert.deepEqual(
-      replicas[0]?.followers?.map(({ well }) => well),
-      [true, false],
-    );
+    assert.partialDeepStrictEqual(await service.getNode({}), {
+      replicas: [{ followers: [{ well: true }, { well: false }] }],
+    });
   });
 });
