@@ -10,6 +10,7 @@ import { encodeJson } from './device-keys.ts';
 import type { DeviceStore } from './device-store.ts';
 import { getVerifiedPeer } from './direct-peer.ts';
 import type { E2eeClient, Readers, SealedRow } from './e2ee-interface.ts';
+import { fetchRow } from './fetch-row.ts';
 import type { Group, Groups } from './group.ts';
 import type { OwnCommitSecrets } from './group-commit.ts';
 import { KeyRing, type GroupHead, type OwnCommit, type SerializedRing } from './key-ring.ts';
@@ -329,7 +330,7 @@ export class CommitChain {
     const { client, id } = this.#options;
     if (ring.epoch > 0)
       for (const commit of ring.commits) {
-        const row = await client.row(id, commit);
+        const row = await fetchRow(client, id, commit);
         if (row !== undefined && row.timeMs === ring.getTimeMs(commit)) break;
         ring.remove(commit);
       }

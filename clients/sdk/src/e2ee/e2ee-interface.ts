@@ -221,7 +221,7 @@ export interface E2eeClient {
   refresh(id: ConversationId): Promise<ConversationResource | undefined>;
   /** Returns the other user in a direct conversation, even if it does not have any messages yet. */
   peerOf(id: ConversationId): UserId | undefined;
-  /** Returns one row from the device or the server, with its content still encrypted. */
+  /** Returns one row from the device or the server, with its content still encrypted, or undefined if neither has it. */
   row(id: ConversationId, sequence: Sequence): Promise<Message | undefined>;
   /** Signals that the conversation's rows that were waiting for keys can now be decrypted. */
   keysCame(id: ConversationId): void;

@@ -4,7 +4,6 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import { getReason } from '../protocol/errors.ts';
 import type { ConversationKeys } from './conversation-keys.ts';
 import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, SealedRow } from './e2ee-interface.ts';
@@ -86,7 +85,7 @@ export class ExpiredSecrets {
     const packages: string[] = [];
     await keys.chain.syncVault();
     for (const commit of ring.commits.filter((each) => each > ring.floor && each <= last)) {
-      const used = await keys.chain.findPackage(commit).catch(ignoreMissingRow);
+      const used = await keys.chain.findPackage(commit);
       if (used !== undefined) packages.push(toBase64(used.ref));
     }
     await this.#options.onDelete(packages);
@@ -107,7 +106,7 @@ export class ExpiredSecrets {
       at = await lifetimes.findCommitBefore(at);
     }
     if (commits.length > 0) chain.allowRetry();
-    for (const commit of commits) await chain.secret(commit).catch(ignoreMissingRow);
+    for (const commit of commits) await chain.secret(commit);
     if (chain.needsShare) await chain.syncVault();
     if (commits.length > 0) await this.#update(id, [], latest);
   }
@@ -179,9 +178,4 @@ export class ExpiredSecrets {
         await store.write([[KIND, id], record]);
     });
   }
-}
-
-/** The account cannot read rows from before it joined or cleared the conversation. */
-function ignoreMissingRow(error: unknown): undefined {
-  if (getReason(error) !== 'MESSAGE_UNKNOWN') throw error;
 }

@@ -9,8 +9,8 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import { getReason } from '../protocol/errors.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
+import { fetchRow } from './fetch-row.ts';
 import { DAY_MS } from './key-upkeep.ts';
 
 /** The lifetime and expiry time of a row that does not expire. JSON cannot hold `Infinity`. */
@@ -108,13 +108,8 @@ export class SecretLifetimes {
   }
 
   /** Returns undefined if the row is not in this account's timeline. */
-  async #fetch(sequence: Sequence = 0): Promise<Message | undefined> {
-    try {
-      return (await this.#list({ sequence })).find((row) => row.sequence === sequence);
-    } catch (error) {
-      if (getReason(error) !== 'MESSAGE_UNKNOWN') throw error;
-      return undefined;
-    }
+  #fetch(sequence: Sequence = 0): Promise<Message | undefined> {
+    return fetchRow(this.#client, this.#id, sequence);
   }
 
   /** Yields the rows on one side of `start`, nearest first. */

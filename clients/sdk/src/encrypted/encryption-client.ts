@@ -3,11 +3,11 @@
  * storage for its own data.
  */
 import type { E2eeClient } from '../e2ee/e2ee-interface.ts';
+import { fetchRow } from '../e2ee/fetch-row.ts';
 import type { HostPort } from '../host.ts';
 import type {
   ConversationId,
   ConversationResource,
-  ListMessagesAnswer,
   Message,
   Sequence,
   UserId,
@@ -129,11 +129,7 @@ export class EncryptionClient implements E2eeClient {
     const [held] = await this.#context.store.readCache('messages', range);
     const message = held?.value as Message | undefined;
     if (message?.content?.sealed?.ciphertext !== undefined) return message;
-    const answer = await this.call<ListMessagesAnswer>('Messages.List', {
-      conversationId: id,
-      sequence,
-    });
-    return answer.messages?.find((each) => each.sequence === sequence);
+    return fetchRow(this, id, sequence);
   }
 
   keysCame(id: ConversationId): void {
