@@ -153,6 +153,8 @@ export interface ReceiptTimes {
 export interface MyView {
   readonly role: number;
   readonly historyFrom: number;
+  /** The first row that the member was ever allowed to read. Clearing the history and retention do not change it. */
+  readonly keysFrom: number;
   readonly readThrough: number;
   readonly deliveredThrough: number;
   readonly unreadCount: number;

@@ -239,6 +239,7 @@ export class ResidentView implements ConversationView {
     return {
       role: member.role,
       historyFrom,
+      keysFrom: member.historyFrom,
       readThrough: member.readThrough,
       deliveredThrough: member.deliveredThrough,
       unreadCount:

@@ -1,6 +1,6 @@
 /**
- * Read access control for conversations. Members can read from their historyFrom up to the head, and former members
- * cannot read anything. Other users cannot tell whether the conversation exists.
+ * Read access control for conversations. Members can read from their historyFrom up to the head, and key material from
+ * their keysFrom. Former members cannot read anything. Other users cannot tell whether the conversation exists.
  */
 import { getApplication } from '../../core/rules/application.ts';
 import { isZero } from '../../core/bytes.ts';
@@ -19,6 +19,8 @@ export interface ReadableConversation {
   readonly head: number;
   /** The sequence number of the first row that the caller can read. */
   readonly first: number;
+  /** The first row whose key material the caller can read. Defaults to `first`. */
+  readonly keysFrom?: number;
   /** The messages after `first` that the caller has hidden. */
   readonly hidden: ReadonlySet<number>;
   readonly index: number;
@@ -39,13 +41,14 @@ export async function openReadable(
     if (named.direct) return undefined;
     throw unknownConversationError();
   }
-  const { historyFrom, hidden } = getVisibility(view, caller.user);
+  const { historyFrom, keysFrom, hidden } = getVisibility(view, caller.user);
   // Internal services read the state before the quarantine, so that they can continue with other conversations.
   if (!allowsQuarantined && reads.isQuarantined(named.raw) && !isZero(caller.user))
     throw quarantinedError('conversation');
   const first = Math.max(historyFrom, 1);
   const slot = view.findSlot(caller.user);
-  return { raw: named.raw, slot, view, head: view.head, first, hidden: new Set(hidden), index };
+  const { head } = view;
+  return { raw: named.raw, slot, view, head, first, keysFrom, hidden: new Set(hidden), index };
 }
 
 /**
@@ -56,10 +59,11 @@ export async function openReadable(
 function getVisibility(
   view: ConversationView,
   user: Uint8Array,
-): Pick<MyView, 'historyFrom' | 'hidden'> {
+): Pick<MyView, 'historyFrom' | 'keysFrom' | 'hidden'> {
   const isBackend =
     isSystemUser(user) && getApplication(user) === view.applicationId && !view.isDeleted;
-  if (isZero(user) || isBackend) return { historyFrom: view.firstKept, hidden: [] };
+  if (isZero(user) || isBackend)
+    return { historyFrom: view.firstKept, keysFrom: view.firstKept, hidden: [] };
   const membership = view.getMembership(user);
   const me = membership === 'member' ? view.me(user) : undefined;
   if (me !== undefined) return me;

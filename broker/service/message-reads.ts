@@ -1,7 +1,7 @@
 /** Implements Messages.List, .ListRows and .ListReceipts, which return pages of a conversation as seen by a given member. */
 import { compareBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
+import { BODY_KIND, isKeyMaterial, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { getCodec, type Plain, type Sparse } from '../../proto/codec.ts';
 import {
   ListMessagesResponseSchema,
@@ -101,8 +101,11 @@ async function readPage(
   const limit = clampPageSize(request.limit);
   const want = { limit, bytesMax: PAGE_BYTES_MAX };
   const { before, after, around, atTimeMs, sequence } = request;
-  if (sequence !== undefined)
-    return { rows: [await readMessage(reads, at, sequence)], isCut: false };
+  if (sequence !== undefined) {
+    const row =
+      (await readEarlierKeys(reads, at, sequence)) ?? (await readMessage(reads, at, sequence));
+    return { rows: [row], isCut: false };
+  }
   if (after !== undefined) return readMessagesAfter(reads, at, after + 1, want);
   if (before !== undefined)
     return readMessagesBefore(reads, at, Math.min(before - 1, at.head), want);
@@ -131,6 +134,17 @@ export async function readRow(
     newest: true,
   });
   return row;
+}
+
+/** Returns the row if it is key material that the caller lost from view by clearing the history or through retention. */
+async function readEarlierKeys(
+  reads: StoreReads,
+  { raw, first, keysFrom = first }: ReadableConversation,
+  sequence: number,
+): Promise<CurrentRow | undefined> {
+  if (sequence < Math.max(keysFrom, 1) || sequence >= first) return undefined;
+  const found = await readRow(reads, raw, sequence);
+  return found && isKeyMaterial(new RowView(found.row)) ? found : undefined;
 }
 
 /** Returns the message with the given sequence number. Control rows do not count as messages. */

@@ -102,8 +102,20 @@ export function revealsDevice(row: RowView): boolean {
   return row.bodyKind !== BODY_KIND.sealed;
 }
 
-/** Returns the row without its body and mentions. The hash is kept so that hash chains remain valid. */
+/**
+ * Whether the row is an MLS commit. A commit contains no message, and the keys of all later messages derive from it, so
+ * the rules that erase or hide history do not apply to it.
+ */
+export function isKeyMaterial(row: RowView): boolean {
+  return row.has(ROW_FLAG.mlsCommit);
+}
+
+/**
+ * Returns the row without its body and mentions, unless it is key material. The hash is kept so that hash chains
+ * remain valid.
+ */
 export function redactRow(row: Uint8Array): Uint8Array {
+  if (isKeyMaterial(new RowView(row))) return row.slice();
   const redacted = row.slice(0, ROW_FIXED_BYTES);
   const view = toDataView(redacted);
   view.setUint32(ROW_AT.length, ROW_FIXED_BYTES, true);
@@ -140,10 +152,7 @@ export function encodeRow(row: RowFields): Uint8Array {
 /** Whether the row is a message, plaintext or encrypted. All other rows change members, keys or earlier rows. */
 export function isMessage(row: RowView): boolean {
   const { bodyKind } = row;
-  return (
-    bodyKind === BODY_KIND.message ||
-    (bodyKind === BODY_KIND.sealed && !row.has(ROW_FLAG.mlsCommit))
-  );
+  return bodyKind === BODY_KIND.message || (bodyKind === BODY_KIND.sealed && !isKeyMaterial(row));
 }
 
 /** Whether the row can be unread, either in its conversation or in its thread. */

@@ -393,7 +393,7 @@ Commit.replayed: True if the send had already been accepted and this is the orig
 ListMessagesRequest: Set at most one of before, after, around, atTimeMs and sequence. If none is set, the newest messages are returned. An \`after\` of 0 starts at the first message, but is ignored if another position is set. A \`before\` of 0 is also ignored.
 ListMessagesRequest.limit: From 1 to 200. Defaults to 50.
 ListMessagesRequest.samples: The number of (sequence, time) pairs to sample across the whole readable range, from 0 to 64.
-ListMessagesRequest.sequence: Returns only the message with this sequence number.
+ListMessagesRequest.sequence: Returns only the message with this sequence number. A member gets an MLS commit this way even if clearing the history or retention has removed it from the pages.
 ListMessagesResponse.messages: Oldest first.
 ListMessagesResponse.asOf: The latest sequence number at the time of the read.
 ListMessagesResponse.first: The first sequence number that the caller can read.

@@ -175,7 +175,8 @@ export type ListMessagesRequest = Message<"parley.client.v1.ListMessagesRequest"
   samples: number;
 
   /**
-   * Returns only the message with this sequence number.
+   * Returns only the message with this sequence number. A member gets an MLS commit this way even if clearing the
+   * history or retention has removed it from the pages.
    *
    * @generated from field: optional int64 sequence = 8;
    */
