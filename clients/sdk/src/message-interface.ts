@@ -33,6 +33,8 @@ export type SendState =
        * FEATURE_DISABLED while it waits for this device to be linked.
        */
       readonly waitReason?: Reason;
+      /** The member whose key packages the message waits for, if known. */
+      readonly waitUserId?: string;
     }
   | {
       readonly is: 'SENT' | 'STORED' | 'DELIVERED' | 'READ';

@@ -14,6 +14,7 @@ import { MediaClient, createRandomBytes, type Json } from '../../harness/users/m
 import { RestUser } from '../../harness/users/rest-user.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 import { execParley } from '../../harness/cli.ts';
+import { describeChatRecovery } from './chat-recovery.ts';
 
 /** The interface that the client uses to decrypt rows. */
 type EncryptionPort = ReturnType<EndToEnd['connect']>;
@@ -91,6 +92,8 @@ describe('encrypted conversations', () => {
     for (const { client } of [...programs, ...extras]) await (client as Client | undefined)?.stop();
     await server.remove();
   });
+
+  describeChatRecovery(server);
 
   const postMessage = (who: MediaClient, to: string, body: Json): Promise<Json> =>
     who.requestOk(`POST /v1/conversations/${to}/messages`, { body });

@@ -22,6 +22,8 @@ export class FamilyDevice {
   client!: Client;
   e2ee!: EndToEnd;
   userId = '';
+  /** The device cannot fetch single rows through this sequence, as if retention had deleted them. */
+  missingThrough = 0;
   readonly #url: string;
   readonly #username: string;
   readonly #store = memoryStore();
@@ -38,6 +40,12 @@ export class FamilyDevice {
     const account = { username: this.#username, password: PASSWORD };
     this.userId = (await this.auth[how](account)).userId;
     this.e2ee = endToEnd({ replaceUnusedKeys: true, packagesMax: 4 });
+    const connect = this.e2ee.connect.bind(this.e2ee);
+    this.e2ee.connect = (client) => {
+      const getRow = client.row.bind(client);
+      client.row = async (id, at) => (at <= this.missingThrough ? undefined : getRow(id, at));
+      return connect(client);
+    };
     this.client = createClient({
       url: this.#url,
       credential: (why) => this.auth.credential(why),
@@ -116,6 +124,12 @@ export class FamilyDevice {
       () => this.readLines(timeline).join('|') === lines.join('|'),
       () => `${this.name} to show ${lines.join('|')}, not ${this.readLines(timeline).join('|')}`,
     ).finally(() => timeline.close());
+  }
+
+  async hasSavedName(id: string): Promise<boolean> {
+    const key = ['sealed', id];
+    const [record] = await this.#store.readCache('meta', { from: key, through: key });
+    return (record?.value as { infoSavedThrough?: number })?.infoSavedThrough !== undefined;
   }
 
   async search(text: string): Promise<Found> {

@@ -5,6 +5,7 @@
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
+import { type GroupInfo, INFO_FIELDS, mergeGroupInfo } from '../protocol/group-info-versions.ts';
 import type { AccountKeys } from './account-keys.ts';
 import { encodeJson } from './device-keys.ts';
 import type { DeviceStore } from './device-store.ts';
@@ -274,6 +275,27 @@ export class CommitChain {
     });
   }
 
+  /** Saves a group's name and description in the vault if their text is new, and returns the newest known values. */
+  syncInfo(known: GroupInfo): Promise<GroupInfo> {
+    return this.#queue.run(async () => {
+      const ring = await this.#open();
+      const before = { ...ring.info };
+      mergeGroupInfo(ring.info, known);
+      const isChanged = hasOtherText(ring.info, before);
+      const isUnknown = ring.info.name === undefined && this.#vaultVersion === 0;
+      if (isChanged || isUnknown || this.#needsShare) {
+        // This stays set if a request fails.
+        this.#needsShare ||= isChanged;
+        const isReadable = await this.#readVault(ring, true);
+        // Another device may be able to read the entry.
+        if (!isReadable && ring.size === 0) return {};
+        if (this.#needsShare) await this.#share(ring);
+        await this.#save(ring);
+      }
+      return { ...ring.info };
+    });
+  }
+
   /** See `KeyRing.deleteSecrets`. Does nothing if the server has been restored since the conversation had `epoch`. */
   deleteSecrets(epoch: number, commits: readonly Sequence[], floor: Sequence): Promise<void> {
     return this.#queue.run(async () => {
@@ -426,6 +448,8 @@ export class CommitChain {
       if (row.isOwn) {
         const made = ring.findOwnCommit(row.clientMessageId);
         const repeated = await this.#replayOwn(made, group, row);
+        // The device that re-created the group may lack secrets that this device derived from commits that are now gone.
+        if (repeated && row.previous === 0 && ring.size > this.#vaultSize) this.#needsShare = true;
         return repeated && { group: repeated, keyNumber: made?.keyNumber };
       }
       const next =
@@ -513,6 +537,7 @@ export class CommitChain {
     const last = ring.newest;
     ring.join(kept.serialize());
     this.#vaultSize = kept.size;
+    this.#needsShare ||= hasOtherText(ring.info, kept.info);
     if (last !== undefined) this.#announceNewReaders(ring, last);
     this.#notifyIfAdvanced(ring, last);
     return true;
@@ -572,6 +597,10 @@ export class CommitChain {
     await store.write([['ring', id], storedRing], ...encrypted);
     client.encryptionChanged(id);
   }
+}
+
+function hasOtherText(info: GroupInfo, other: GroupInfo): boolean {
+  return INFO_FIELDS.some((field) => info[field]?.text !== other[field]?.text);
 }
 
 /** Returns the key package that a commit uses to add this account. */

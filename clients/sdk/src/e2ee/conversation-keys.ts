@@ -220,7 +220,7 @@ export class ConversationKeys {
         const mayPass =
           error instanceof ClientError && (RACES.has(reason) || shouldRetryLater(reason));
         if (!mayPass || tries === TRIES_MAX) throw error;
-        if (reason === 'KEYS_EXHAUSTED') onWait?.(reason);
+        if (reason === 'KEYS_EXHAUSTED') onWait?.(reason, error.metadata['userId']);
         const pauseMs = computeBackoffMs(tries, PAUSE_MS, PAUSE_MS_MAX) * host.random();
         await new Promise<void>((resolve) => {
           host.after(Math.max(getRetryAfterMs(error), pauseMs), resolve);
@@ -404,18 +404,18 @@ export class ConversationKeys {
       const taken = this.#claimed.get(user);
       if (taken !== undefined && groups.isOwnedBy(taken, user)) return taken;
       this.#claimed.delete(user);
-      throw noKeysError();
+      throw noKeysError({ metadata: { userId: user } });
     });
   }
 }
 
-function noKeysError(cause?: unknown): ClientError {
-  return new ClientError('KEYS_EXHAUSTED', 'a member has no usable keys', { cause });
+function noKeysError(more: ConstructorParameters<typeof ClientError>[2]): ClientError {
+  return new ClientError('KEYS_EXHAUSTED', 'a member has no usable keys', more);
 }
 
 /** If the library rejects a change, assume that the keys of the users being added are the cause. */
 function mapKeyErrors<T>(change: Promise<T>): Promise<T> {
   return change.catch((error: unknown) => {
-    throw noKeysError(error);
+    throw noKeysError({ cause: error });
   });
 }

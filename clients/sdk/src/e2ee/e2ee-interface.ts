@@ -15,6 +15,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
+import type { GroupInfo } from '../protocol/group-info-versions.ts';
 import type { StorePut, OwnTable } from '../storage/store-port.ts';
 import type {
   DraftCipher,
@@ -178,10 +179,14 @@ export interface EncryptionPort extends ContentPort {
   /** Whether this device is known to lack the account's keys. */
   isLocked?(): boolean;
   /**
-   * Returns the messages that this device will never decrypt, although it has the account's keys. Rejects if the server
-   * is unreachable. Without this method, an undecrypted message blocks the read marker.
+   * Returns the messages that this device will never decrypt, although it has the account's current keys. Omits those
+   * that it cannot check. Without this method, an undecrypted message blocks the read marker.
    */
   findLost?(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly Sequence[]>;
+  /** Re-creates the group in the background if this account cannot derive its latest secret. */
+  repair?(id: ConversationId): void;
+  /** Saves a group's name and description for the account's other devices, and returns the newest known values. */
+  syncGroupInfo?(id: ConversationId, known: GroupInfo): Promise<GroupInfo>;
   /** Whether this device's own records show that the conversation was ever encrypted. */
   wasSealed(id: ConversationId): boolean;
   /** Permanently marks the conversation as encrypted on all of the account's devices. */

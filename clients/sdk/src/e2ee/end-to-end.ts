@@ -3,6 +3,7 @@ import { toBase64 } from '../media/bytes.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
 import type { Body, ConversationId, DeviceId, LossCause, UserId } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
+import type { GroupInfo } from '../protocol/group-info-versions.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { createEncryptedConversations } from '../encrypted/encrypted-conversations.ts';
 import { Cell, type Store } from '../store.ts';
@@ -26,6 +27,7 @@ import { EncryptedSet } from './encrypted-set.ts';
 import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
 import { ForwardSecrecy } from './forward-secrecy.ts';
 import { Groups } from './group.ts';
+import { getRetryMs, GroupRepair } from './group-repair.ts';
 import {
   deleteFormerEntry,
   listCurrentKeyHolders,
@@ -73,8 +75,6 @@ export interface EndToEndOptions {
 
 /** The maximum number of conversations whose keys are cached. */
 const HELD_MAX = 200;
-/** The maximum random delay, per member, before restarting a group whose commits can no longer be processed. */
-const HEAL_MS = 100;
 /** How often a device polls while it is waiting for approval. */
 const POLL_MS = 2_000;
 
@@ -93,7 +93,12 @@ class Encryption implements EndToEnd, EncryptionPort {
   readonly #keys = new Map<ConversationId, ConversationKeys>();
   /** Conversations with rows that could not be decrypted because keys were missing or the client was offline. */
   readonly #waiting = new Set<ConversationId>();
-  readonly #repairing = new Set<ConversationId>();
+  readonly #repairs = new GroupRepair({
+    getClient: () => this.#getClient(),
+    checkAccount: async () => this.#opened?.account.check(),
+    sleep: (ms) => this.#sleep(ms),
+    retryLater: (id, ms) => this.#retryLater(id, ms),
+  });
   readonly #encrypted = new EncryptedSet({
     client: () => this.#getClient(),
     decrypt: async (entry) => this.#opened?.account.decrypt(entry),
@@ -168,13 +173,22 @@ class Encryption implements EndToEnd, EncryptionPort {
     for (const commit of [...new Set(commits)].sort((a, b) => a - b))
       await keys.chain.secret(commit).then(
         (secret) => secrets.set(commit, secret),
-        () => this.#retryLater(id),
+        (error: unknown) => {
+          // A former member can no longer fetch the commits.
+          if (getReason(error) === 'NOT_A_MEMBER' || getReason(error) === 'CONVERSATION_UNKNOWN')
+            secrets.set(commit, undefined);
+          else this.#retryLater(id);
+        },
       );
     if (opened.account.account === undefined) this.#waiting.add(id);
-    else this.#repair(id, keys);
+    else void this.#repairs.run(id, keys);
     const sources = { ...opened, id, client: this.#getClient(), chain: keys.chain };
     const bodies = await Promise.all(
-      rows.map((row, i) => decryptRow(row, secrets.get(commits[i] ?? 0), sources)),
+      // A commit whose search failed must stay pending, because its notice may report a changed key.
+      rows.map(async (row, i) => {
+        const commit = commits[i] ?? 0;
+        return secrets.has(commit) ? decryptRow(row, secrets.get(commit), sources) : undefined;
+      }),
     );
     if (!this.#keepsStorage && own !== undefined && rows.length > 0) {
       this.#keepsStorage = true;
@@ -194,8 +208,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     if (published?.accountKey === toBase64(own.publicKey))
       for (const { sequence, timeMs = 0 } of failed)
         onLost(sequence, timeMs < (published.sinceTimeMs ?? 0) ? 'reset' : 'no-key');
+    // If a restore has lost the key, the check publishes it again.
+    else if (published === undefined) this.#retryLater(id);
     // Another device has reset the keys, so the check will lock this one.
-    else if (published !== undefined) this.#scheduleCheck(0);
+    else this.#scheduleCheck(0);
     return bodies;
   }
 
@@ -206,12 +222,25 @@ class Encryption implements EndToEnd, EncryptionPort {
   async findLost(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly number[]> {
     const opened = await this.#open();
     if (opened?.account.account === undefined) return [];
-    const { chain } = this.#getKeys(id, opened);
-    // `open` does not distinguish an unreachable server from a missing key.
-    for (const commit of new Set(rows.map(({ sealed }) => sealed.mlsEpoch ?? 0)))
-      await chain.secret(commit);
-    const bodies = await this.open(id, rows);
-    return rows.filter((_, i) => bodies[i] === undefined).map(({ sequence }) => sequence);
+    const lost: number[] = [];
+    const unmarked = rows.map(({ sealed: { lost: _, ...sealed }, ...row }) => ({ ...row, sealed }));
+    await this.open(id, unmarked, (sequence) => lost.push(sequence));
+    // Sending the report would re-create the group without the repair's random delay.
+    if (lost.length > 0) await this.#repairs.run(id, this.#getKeys(id, opened));
+    return lost;
+  }
+
+  repair(id: ConversationId): void {
+    this.#runDetached(async () => {
+      const opened = await this.#open();
+      if (opened !== undefined) await this.#repairs.run(id, this.#getKeys(id, opened));
+    });
+  }
+
+  async syncGroupInfo(id: ConversationId, known: GroupInfo): Promise<GroupInfo> {
+    const opened = await this.#open();
+    if (opened?.account.account === undefined) return {};
+    return this.#getKeys(id, opened).chain.syncInfo(known);
   }
 
   wasSealed(id: ConversationId): boolean {
@@ -412,30 +441,9 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   /** Decrypts the conversation's waiting rows again after a request has failed. */
-  #retryLater(id: ConversationId): undefined {
+  #retryLater(id: ConversationId, ms = RETRY_MS): undefined {
     this.#waiting.add(id);
-    this.#scheduleCheck(RETRY_MS);
-  }
-
-  /** Restarts the group if this account cannot decrypt the messages that other members send. */
-  #repair(id: ConversationId, keys: ConversationKeys): void {
-    if (this.#repairing.has(id)) return;
-    this.#repairing.add(id);
-    this.#runDetached(async () => {
-      try {
-        if (!(await keys.isLost())) return;
-        // Wait for a random delay, because only one member needs to restart the group and each attempt consumes a key
-        // package from every member.
-        const { memberCount = 0 } = this.#getClient().conversation(id) ?? {};
-        if (memberCount > 2)
-          await this.#sleep(this.#getClient().host.random() * memberCount * HEAL_MS);
-        // If another device has reset the keys, a restart would put the replaced key in the group instead of the new one.
-        await this.#opened?.account.check();
-        if (await keys.isLost()) await keys.getSecret(true);
-      } finally {
-        this.#repairing.delete(id);
-      }
-    });
+    this.#scheduleCheck(ms);
   }
 
   async #check(): Promise<void> {
@@ -459,10 +467,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       if (opened.account.account !== undefined) await opened.renewals.run();
       if (this.#getClient().isOffered() === true) await this.#encrypted.share();
     } catch (error) {
-      // If a user does not have usable keys, that is unlikely to change soon, and each attempt may consume other users'
-      // key packages.
-      const isLong = isPermanentError(error) || getReason(error) === 'KEYS_EXHAUSTED';
-      if (!isLong) nextMs = RETRY_MS;
+      nextMs = getRetryMs(error);
     }
     this.#cancelCheck();
     this.#scheduleCheck(nextMs);
@@ -512,7 +517,9 @@ class Encryption implements EndToEnd, EncryptionPort {
     const ids = [...this.#waiting];
     this.#waiting.clear();
     for (const id of ids) {
-      this.#keys.get(id)?.chain.allowRetry();
+      const keys = this.#keys.get(id);
+      keys?.chain.allowRetry();
+      if (keys !== undefined) void this.#repairs.run(id, keys);
       this.#getClient().keysCame(id);
     }
   }

@@ -5,6 +5,7 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';
+import { type GroupInfo, INFO_FIELDS, mergeGroupInfo } from '../protocol/group-info-versions.ts';
 import type { Bytes } from './suite.ts';
 
 /** The state of a group as of its latest known commit. */
@@ -70,6 +71,8 @@ export interface SerializedRing {
   /** The members added by each commit. Older SDKs omit this field and the next one. */
   readonly additions?: readonly (readonly [commit: Sequence, users: readonly UserId[]])[];
   readonly ownLeaf?: OwnLeaf;
+  /** A group's name and description. SDKs up to 0.7.0 drop this field. */
+  readonly info?: GroupInfo;
 }
 
 /**
@@ -99,6 +102,7 @@ export class KeyRing {
   epoch = 0;
   /** Group states through this commit could derive a deleted secret, so they are rejected. It is not stored in the vault. */
   floor = 0;
+  readonly info: GroupInfo = {};
   readonly #secrets = new Map<Sequence, Secret>();
   readonly #users = new Map<UserId, KeySince[]>();
   #heads: GroupHead[] = [];
@@ -137,6 +141,11 @@ export class KeyRing {
 
   /** Records that the ring's contents belong to this conversation epoch. */
   setEpoch(epoch: number): void {
+    // A restore reuses sequence numbers, so any row of the restored log takes precedence.
+    for (const field of INFO_FIELDS) {
+      const text = this.info[field]?.text;
+      if (this.epoch > 0 && text !== undefined) this.info[field] = { row: 0, text };
+    }
     this.epoch = epoch;
     this.#heads = this.#heads.map((end) => (end.epoch === 0 ? { ...end, epoch } : end));
   }
@@ -256,6 +265,7 @@ export class KeyRing {
     for (const made of form.made) this.propose(made);
     for (const [commit, users] of form.additions ?? []) this.recordAdditions(commit, users);
     if (form.ownLeaf !== undefined) this.#recordOwnLeaf(form.ownLeaf);
+    mergeGroupInfo(this.info, form.info ?? {});
   }
 
   /**
@@ -269,8 +279,9 @@ export class KeyRing {
     const people = [...this.#users];
     const additions = [...this.#additions].sort(([a], [b]) => a - b);
     const rest = { epoch: this.epoch, secrets, people, additions, ownLeaf: this.#ownLeaf };
+    const info = Object.keys(this.info).length > 0 && { info: { ...this.info } };
     for (;;) {
-      const form = { ...rest, ends: this.#heads, made: this.#ownCommits };
+      const form = { ...rest, ...info, ends: this.#heads, made: this.#ownCommits };
       if (JSON.stringify(form).length <= BYTES_MAX) return form;
       // The first of several consecutive deleted secrets is enough to end the preceding secret's validity.
       const needed = secrets.filter(

@@ -128,12 +128,12 @@ describe('a message to a user without key packages', () => {
     const answer = fixture.server.onRequest;
     fixture.server.onRequest = (frame, connection) =>
       frame.call?.method === 'Keys.Claim'
-        ? { error: { reason: 'KEYS_EXHAUSTED', retryAfterMs: 60_000 } }
+        ? { error: { reason: 'KEYS_EXHAUSTED', retryAfterMs: 60_000, metadata: { userId: BO } } }
         : answer?.(frame, connection);
     const e2ee = endToEnd({ packagesMax: 9 });
     const { client } = await fixture.startBrowser({ e2ee });
     await fixture.until(() => e2ee.state.get().phase === 'ready');
-    const waiting = { is: 'SENDING', step: 'queued', waitReason: 'KEYS_EXHAUSTED' };
+    const waiting = { is: 'SENDING', step: 'queued', waitReason: 'KEYS_EXHAUSTED', waitUserId: BO };
     const first = client.direct(BO).send(textContent('secret 1'));
     await fixture.until(() => 'waitReason' in first.state.get());
     const second = client.direct(BO).send(textContent('secret 2'));

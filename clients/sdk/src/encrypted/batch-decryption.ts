@@ -4,7 +4,14 @@
  * replaced with empty placeholders. Changes to messages outside the batch become separate events.
  */
 import type { Span } from '../log/ranges.ts';
-import type { Body, ConversationId, LossCause, Message, Sequence } from '../protocol/contract.ts';
+import type {
+  Body,
+  ConversationId,
+  ConversationResource,
+  LossCause,
+  Message,
+  Sequence,
+} from '../protocol/contract.ts';
 import type { EncryptionPort, Readers, SealedRow } from '../e2ee/e2ee-interface.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
@@ -18,7 +25,7 @@ import {
   updateBoundary,
   recordCachedPlaintext,
 } from './plaintext-history.ts';
-import { recordRetainedReaders, recordMemberChange } from './readers.ts';
+import { getReadersFrom, recordRetainedReaders, recordMemberChange } from './readers.ts';
 import {
   removeReferences,
   getLocalFields,
@@ -97,13 +104,20 @@ export class BatchDecryption {
     if (this.#isTouched && log !== undefined) {
       const { above = 0, head, since } = log.unread;
       const readThrough = since.find(({ sequence }) => sequence < head)?.sequence ?? above;
-      log.resource = { ...log.resource, ...getLocalFields(record) };
+      log.resource = { ...log.resource, ...this.#getLocalFields(log.resource) };
       log.unread = { ...log.unread, mentions: countMentions(record, { readThrough, head }) };
       this.events.push({ is: 'read', conversationId: id, sequence: 0 });
     }
     this.#addLocalCounts();
     this.#markPlaintext();
     return this.#changes.getPuts();
+  }
+
+  #getLocalFields(resource: ConversationResource): Partial<ConversationResource> {
+    const { context, record } = this.#options;
+    const readersFrom = getReadersFrom(record, resource, context.client.me());
+    const isRelevant = readersFrom > 0 || resource.readersFrom !== undefined;
+    return { ...getLocalFields(record), ...(isRelevant && { readersFrom }) };
   }
 
   #markPlaintext(): void {
@@ -161,8 +175,10 @@ export class BatchDecryption {
       if (isCommit || changesMembers) record.mlsEpoch = Math.max(record.mlsEpoch, row.sequence);
       const isComing = content?.member !== undefined && ['added', 'joined'].includes(change);
       if (isComing) recordNewcomer(record, row.sequence, by);
-      if (content?.member !== undefined && !isPlaintextHistory(record, row.sequence))
+      if (content?.member !== undefined && !isPlaintextHistory(record, row.sequence)) {
         recordMemberChange(record, row.sequence, content.member);
+        this.#isTouched = true;
+      }
       const target = content?.delete?.target.sequence;
       if (target !== undefined) this.gone.push({ from: target, through: target });
       if (content?.trim !== undefined) {
@@ -218,8 +234,8 @@ export class BatchDecryption {
         const { secured } = content;
         if (sealed.kind !== 'commit') row[at] = sanitizeBody(content, sealed);
         else row[at] = secured === undefined ? NO_ROW : { secured };
-        // A user whose keys have changed cannot read earlier messages.
-        if (sealed.kind === 'commit' && secured?.changed !== undefined)
+        // A user whose keys have changed, or who had to re-create the group, may have missed the name.
+        if (sealed.kind === 'commit' && (secured?.changed !== undefined || !sealed.previous))
           recordNewcomer(this.#options.record, row.sequence, row.senderUserId ?? '');
         // Make this version newer than the encrypted one, which may be cached.
         row.changeSequence = row.sequence + 1;
@@ -308,6 +324,7 @@ export class BatchDecryption {
     const { update } = body;
     if (update !== undefined && (this.opened.has(sequence) || this.#sentRows.has(sequence))) {
       if (recordGroupInfo(record, sequence, update)) this.#isTouched = true;
+      if (update.needsInfo) recordNewcomer(record, sequence, senderUserId ?? me);
       if (update.undecrypted !== undefined) {
         recordUndecrypted(
           record,
@@ -383,7 +400,7 @@ export class BatchDecryption {
       // later, the group keeps its plaintext name until a member renames it.
       const isNameSecret = resource?.kind === 'group' && (record.encryptedFrom ?? 0) === 0;
       const about = isNameSecret ? { name, description } : {};
-      if (resource !== undefined) Object.assign(resource, about, getLocalFields(record));
+      if (resource !== undefined) Object.assign(resource, about, this.#getLocalFields(resource));
       const { head, me } = resource ?? {};
       // Another device may have hidden these messages.
       const hidden = new Set(me?.hidden);

@@ -22,6 +22,7 @@ import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import { Cell } from '../store.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { BackgroundReader } from './background-reader.ts';
+import { ChatUpkeep } from './chat-upkeep.ts';
 import { type MessageChanges, listReactors, withLaterReactors } from './changes.ts';
 import { EditCleanup, withTargetExpiry } from './edit-lifetime.ts';
 import { updateGroup, type UpdateRequest, retryUntilKeys, withoutKeys } from './group-info.ts';
@@ -103,6 +104,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   readonly #infoSender: GroupInfoSender;
   readonly #editCleanup: EditCleanup;
   readonly #readGate: ReadGate;
+  readonly #upkeep: ChatUpkeep;
   readonly #rejections = new Map<Key, RejectionCount>();
   readonly #pauses = new Set<() => void>();
   readonly #watchers = new Set<{ readonly id: ConversationId; readonly fn: () => void }>();
@@ -122,6 +124,12 @@ class LiveEncryptedConversations implements EncryptedConversations {
     this.#infoSender = new GroupInfoSender(context, this.#records);
     this.#editCleanup = new EditCleanup(context, this.#records);
     this.#readGate = new ReadGate(context, this.#records, () => this.#port);
+    this.#upkeep = new ChatUpkeep(context, {
+      records: this.#records,
+      readGate: this.#readGate,
+      getPort: () => this.#port,
+      onInfo: (id) => this.#infoSender.check(id),
+    });
     this.#decryptor = new Decryptor(context, this.#records, {
       getPort: () => this.#port,
       onKeys: (id) => this.#onKeys(id),
@@ -130,6 +138,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
         this.#search.changed(id);
         this.#reader.wake();
         this.#infoSender.check(id);
+        this.#upkeep.check(id);
         this.#editCleanup.run(id);
       },
     });
@@ -168,6 +177,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
     this.#infoSender.stop();
     this.#editCleanup.stop();
     this.#readGate.stop();
+    this.#upkeep.stop();
     this.#search.stop();
     this.#decryptor.stop();
     this.#client?.stop();
@@ -424,6 +434,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
 
   #retryDecrypt(id: ConversationId): void {
     this.#readGate.allowFetch(id);
+    this.#upkeep.check(id);
     // On failure, decryption is retried on the next connection.
     this.#decryptor.retry(id).catch(() => undefined);
   }

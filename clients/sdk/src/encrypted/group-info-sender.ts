@@ -1,10 +1,11 @@
 /**
- * Sends a group's name and description to new members. The server does not know these values, and new members cannot
- * read earlier messages. The member who added the new members sends the update. If that member's device is unavailable,
- * another member's device sends it instead.
+ * Sends a group's name and description to members who may lack them, because they are new, have re-created the group or
+ * have asked. The server does not know these values. The member who added the new members sends the update. If that
+ * member's device is unavailable, another member's device sends it instead.
  */
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
-import { sendUpdate } from './group-info.ts';
+import { getOrigin } from '../protocol/group-info-versions.ts';
+import { canSendUpdate, sendUpdateOnce } from './group-info.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
@@ -49,11 +50,8 @@ export class GroupInfoSender {
   #shouldSend(id: ConversationId): boolean {
     const { client } = this.#context;
     const { name, description, came } = this.#records.peek(id) ?? {};
-    const { closed, me, settings } = client.getLog(id)?.resource ?? {};
-    const role = me === undefined ? '' : (me.role ?? 'member');
-    const leads = role === 'owner' || role === 'admin';
-    const canSend = leads || (role === 'member' && settings?.send !== 'admins');
-    if (came === undefined || closed === true || !canSend) return false;
+    const resource = client.getLog(id)?.resource;
+    if (came === undefined || resource === undefined || !canSendUpdate(resource)) return false;
     if (!client.isReady() || !client.mayWrite() || this.#sentThrough.get(id) === came.row)
       return false;
     return [name, description].some(
@@ -69,9 +67,12 @@ export class GroupInfoSender {
       fields: [],
       ...(name === undefined ? {} : { name: name.text }),
       ...(description === undefined ? {} : { description: description.text }),
+      since: {
+        ...(name && { name: getOrigin(name) }),
+        ...(description && { description: getOrigin(description) }),
+      },
     };
-    const ref = sendUpdate(client, id, update);
     // If this fails, another member will send the update, or this device will after it restarts.
-    ref.accepted.catch(() => ref.cancel());
+    sendUpdateOnce(client, id, update);
   }
 }

@@ -6,7 +6,7 @@ import type { ServerCalls } from '../protocol/server-calls.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { MessageRef } from '../message-interface.ts';
-import type { Body, ConversationId, UserId } from '../protocol/contract.ts';
+import type { Body, ConversationId, ConversationResource, UserId } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import {
@@ -41,6 +41,18 @@ export function sendUpdate(
     ...(log === undefined ? {} : { above: { epoch: log.epoch, sequence: log.head } }),
   };
   return client.outbox.add(entry, () => []);
+}
+
+/** Sends an update that no user waits for, and discards it if it is rejected. */
+export function sendUpdateOnce(...request: Parameters<typeof sendUpdate>): void {
+  waitForAccept(sendUpdate(...request)).catch(() => undefined);
+}
+
+/** The server cannot tell an update from a message. This does not check whether a moderator has muted the user. */
+export function canSendUpdate({ closed, archived, me, settings }: ConversationResource): boolean {
+  const role = me === undefined ? '' : (me.role ?? 'member');
+  const leads = role === 'owner' || role === 'admin';
+  return !closed && !archived && (leads || (role === 'member' && settings?.send !== 'admins'));
 }
 
 /**

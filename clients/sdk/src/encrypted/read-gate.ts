@@ -7,10 +7,10 @@ import { findHoles, findSpan, type Span } from '../log/ranges.ts';
 import { getThreadFields } from '../log/thread-summary.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionPort } from '../e2ee/e2ee-interface.ts';
-import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
+import type { ConversationId, Cursor, Message, Sequence } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { EncryptionContext, ReadRange } from './encryption-interface.ts';
-import { sendUpdate } from './group-info.ts';
+import { canSendUpdate, sendUpdate } from './group-info.ts';
 import { REPORTED_SPANS_MAX, type SealedRecords } from './sealed-records.ts';
 
 const PAGE_ROWS = 100;
@@ -28,6 +28,8 @@ export class ReadGate {
   readonly #queued = new Map<string, { range: ReadRange; result: Promise<Sequence> }>();
   readonly #fetches = new Map<ConversationId, { through: Sequence; atMs: number }>();
   readonly #rejectedAtMs = new Map<ConversationId, number>();
+  /** The row through which `reportLost` has found nothing more to report. */
+  readonly #scanned = new Map<ConversationId, Cursor>();
 
   constructor(
     context: EncryptionContext,
@@ -41,7 +43,23 @@ export class ReadGate {
 
   /** Resolves with the marker that can be reported. After a failure, that is 0. */
   check(id: ConversationId, range: ReadRange): Promise<Sequence> {
-    const key = `${id}/${range.root ?? 0}`;
+    return this.#enqueue(id, range.root ?? 0, range, (latest) => this.#check(id, latest));
+  }
+
+  /** Reports the unread messages through this row that are lost for good. Does not move the marker. */
+  reportLost(id: ConversationId, through: Sequence): void {
+    void this.#enqueue(id, 'lost', { after: 0, through }, (latest) =>
+      this.#reportUnread(id, latest.through).then(() => 0),
+    );
+  }
+
+  #enqueue(
+    id: ConversationId,
+    kind: Sequence | 'lost',
+    range: ReadRange,
+    run: (latest: ReadRange) => Promise<Sequence>,
+  ): Promise<Sequence> {
+    const key = `${id}/${kind}`;
     const queued = this.#queued.get(key);
     if (queued !== undefined) {
       queued.range = range;
@@ -50,7 +68,7 @@ export class ReadGate {
     const result = (this.#running.get(id) ?? Promise.resolve()).then(async () => {
       const latest = this.#queued.get(key)?.range ?? range;
       this.#queued.delete(key);
-      const marker = await this.#check(id, latest).catch(() => 0);
+      const marker = await run(latest).catch(() => 0);
       if (this.#running.get(id) === result) this.#running.delete(id);
       return marker;
     });
@@ -69,6 +87,22 @@ export class ReadGate {
     this.#running.clear();
     this.#queued.clear();
     this.#rejectedAtMs.clear();
+    this.#scanned.clear();
+  }
+
+  async #reportUnread(id: ConversationId, through: Sequence): Promise<void> {
+    await this.#context.sync().settled();
+    const log = this.#context.client.getLog(id);
+    const port = this.#getPort();
+    if (log === undefined || port === undefined || !canSendUpdate(log.resource)) return;
+    const { epoch } = log;
+    const scanned = this.#scanned.get(id);
+    const read = Math.max(log.receipts.reported.read, log.resource.me?.readThrough ?? 0);
+    const after = Math.max(read, scanned?.epoch === epoch ? (scanned.sequence ?? 0) : 0);
+    if (through <= after) return;
+    const { marker, lost } = await this.#scan(log, { after, through }, port, false);
+    if (log.epoch === epoch && (lost.length === 0 || (await this.#report(id, lost))))
+      this.#scanned.set(id, { epoch, sequence: marker });
   }
 
   async #check(id: ConversationId, requested: ReadRange): Promise<Sequence> {
@@ -102,6 +136,7 @@ export class ReadGate {
     log: ConversationLog,
     { after, through, root }: ReadRange,
     port: EncryptionPort,
+    limitsFetches = true,
   ): Promise<{ marker: Sequence; lost: Span[]; isHeldDecrypted: boolean }> {
     const me = this.#context.client.me();
     const reported = (log.resource.undecrypted ?? []).filter(({ userId }) => userId === me);
@@ -110,7 +145,7 @@ export class ReadGate {
     let isHeldDecrypted = false;
     let isAdjacent = false;
     const start = Math.max(after + 1, log.first, log.resource.encryptedFrom ?? 0);
-    let isFetching = false;
+    let isFetching = !limitsFetches;
     for (let from = start; from <= through; from += PAGE_ROWS) {
       const span = { from, through: Math.min(through, from + PAGE_ROWS - 1) };
       if (root === undefined && !isFetching && findHoles(log.ranges, span).length > 0) {

@@ -1,7 +1,7 @@
 /** Compares what the server reports about the members of an encrypted group with the accounts in its MLS tree. */
 import type { MemberList } from '../conversation-interface.ts';
 import type { Readers } from '../e2ee/e2ee-interface.ts';
-import type { MemberChange, Sequence, UserId } from '../protocol/contract.ts';
+import type { ConversationResource, MemberChange, Sequence, UserId } from '../protocol/contract.ts';
 import type { Membership, SealedRecord } from './sealed-records.ts';
 
 /** Limitation: older changes are discarded once there are this many. The member list still shows every account in the tree. */
@@ -45,6 +45,19 @@ function recordMemberships(record: SealedRecord, changes: readonly Membership[])
   for (const change of changes)
     if (change[1] > (newest.get(change[0])?.[1] ?? 0)) newest.set(change[0], change);
   record.memberships = [...newest.values()].sort((a, b) => a[1] - b[1]).slice(-MEMBERSHIPS_MAX);
+}
+
+/** Returns the row at which the first of the other members joined, or 0 if one of them may have been there from the start. */
+export function getReadersFrom(
+  { memberships = [] }: SealedRecord,
+  { mlsEpoch = 0, memberCount = 0 }: ConversationResource,
+  me: UserId,
+): Sequence {
+  // `memberCount` does not include the changes after `mlsEpoch`.
+  const [first, ...later] = memberships.filter(
+    ([user, row, state]) => user !== me && state === 'joined' && row <= mlsEpoch,
+  );
+  return first !== undefined && later.length === memberCount - 2 ? first[1] : 0;
 }
 
 export function mergeReaders(

@@ -121,7 +121,8 @@ export function isMemberContent({ message, edit, reaction, pin, update }: Body):
 }
 
 /** `fields` lists the fields that changed. If it is empty, the row only resends the current values to new members. */
-function sanitizeInfo({ name, description, fields }: Fields): Body {
+function sanitizeInfo({ name, description, fields, since, needsInfo }: Fields): Body {
+  if (needsInfo === true) return { update: { fields: [], needsInfo } };
   const about = {
     ...(typeof name === 'string' ? { name: limitUnits(toSingleLine(name), NAME_UNITS_MAX) } : {}),
     ...(typeof description === 'string'
@@ -130,7 +131,10 @@ function sanitizeInfo({ name, description, fields }: Fields): Body {
   };
   const keys = Object.keys(about);
   const changed = Array.isArray(fields) ? keys.filter((field) => fields.includes(field)) : [];
-  return keys.length === 0 ? NO_ROW : { update: { fields: changed, ...about } };
+  const origins = since !== undefined && {
+    since: pickFields(toFields(since), { name: 'count', description: 'count' }),
+  };
+  return keys.length === 0 ? NO_ROW : { update: { fields: changed, ...about, ...origins } };
 }
 
 /**

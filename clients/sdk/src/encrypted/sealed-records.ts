@@ -14,10 +14,11 @@ import type {
   UndecryptedRange,
   UserId,
 } from '../protocol/contract.ts';
+import { type GroupInfo, INFO_FIELDS, mergeGroupInfo } from '../protocol/group-info-versions.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 
-export interface SealedRecord {
+export interface SealedRecord extends GroupInfo {
   /** The conversation's epoch. The record is invalid in any other epoch. */
   epoch: number;
   /** The rows that have been processed, including rows that have since been evicted from the cache. */
@@ -37,10 +38,11 @@ export interface SealedRecord {
   mentionedRoots?: readonly Sequence[];
   /** The latest row that pinned or unpinned each message. The row number is negative for an unpin. */
   pins: readonly (readonly [message: Sequence, row: number])[];
-  /** The group's name and description, each with the latest row that set it. */
-  name?: VersionedText;
-  description?: VersionedText;
-  /** The latest row that added a member who cannot read earlier messages, and the user who added them. */
+  /** The latest row that set the name or description when they were saved in the vault. See chat-upkeep.ts. */
+  infoSavedThrough?: Sequence;
+  /** When this device last asked the members for the name. */
+  infoRequestedAtMs?: number;
+  /** The latest row after which a member may lack the group's name, and the user who caused that row. */
   came?: { readonly row: Sequence; readonly by: UserId };
   /** The latest membership change for each user. See readers.ts. */
   memberships?: readonly Membership[];
@@ -57,11 +59,6 @@ export interface SealedRecord {
 
 /** `kept` means that the user left, but the commit in this row did not remove them from the tree. */
 export type Membership = readonly [user: UserId, row: Sequence, state: 'joined' | 'left' | 'kept'];
-
-export interface VersionedText {
-  readonly row: Sequence;
-  readonly text: string;
-}
 
 /** This is more mentions than a user would realistically step through one by one. Older mentions are treated as read. */
 export const MENTIONS_MAX = 256;
@@ -154,14 +151,14 @@ export function recordGroupInfo(
   row: Sequence,
   update: NonNullable<Body['update']>,
 ): boolean {
-  let isChanged = false;
-  for (const field of ['name', 'description'] as const) {
+  const sent: GroupInfo = {};
+  for (const field of INFO_FIELDS) {
     const text = update[field];
-    if (text === undefined || row <= (record[field]?.row ?? 0)) continue;
-    record[field] = { row, text };
-    isChanged = true;
+    const since = update.since?.[field] ?? row;
+    // A member must not be able to outrank later renames.
+    if (text !== undefined) sent[field] = { row, text, ...(since < row && { since }) };
   }
-  return isChanged;
+  return mergeGroupInfo(record, sent).length > 0;
 }
 
 /** Records a member's report, which can only refer to rows before its own. */

@@ -90,6 +90,17 @@ export function toFailure(error: WireError): Failure {
   return { reason, retryable: canStillSucceed(reason), ...more };
 }
 
+/**
+ * SDKs up to 0.7.0 stored a send as rejected for good if they could not fetch a commit to encrypt it. Unlike a rejection
+ * by the server, that failure has no message.
+ */
+export function withRetryableKeyFailure(entry: OutboxEntry): OutboxEntry {
+  const { failed } = entry;
+  if (failed?.reason !== 'MESSAGE_UNKNOWN' || failed.message !== undefined) return entry;
+  const metadata = { cause: 'keys_unavailable' };
+  return { ...entry, failed: { reason: failed.reason, retryable: true, metadata } };
+}
+
 /** Returns the action with new content. Only message actions have content. */
 export function withContent(action: Action, content: Content): Action {
   if (action.is !== 'message') return action;

@@ -34,6 +34,7 @@ import {
   type OutboxEntry,
   toPut,
   getDependencies,
+  withRetryableKeyFailure,
 } from './outbox-entry.ts';
 import type { OutboxEffect, OutboxEvent, EncryptResult, SettledSend } from './outbox-events.ts';
 import { applyMatches, fetchMatches, listLookups } from './member-lookups.ts';
@@ -110,7 +111,7 @@ export class Outbox {
   /** Conversations whose pending sends are being checked against the server's rows. */
   readonly #comparing = new Set<ConversationId>();
   /** Why a conversation's sends cannot be encrypted yet. */
-  readonly #waitReasons = new Map<ConversationId, Reason>();
+  readonly #waitReasons = new Map<ConversationId, { waitReason: Reason; waitUserId?: string }>();
 
   /** `former` is the outbox that was in use before this restart or tab takeover. Unsent messages keep their refs. */
   constructor(o: {
@@ -147,7 +148,7 @@ export class Outbox {
       this.#store.readOwn('meta', under('clock')),
       this.#store.readOwn('meta', under('outbox')),
     ]);
-    const entries = storedEntries.map((pair) => pair.value as OutboxEntry);
+    const entries = storedEntries.map((pair) => withRetryableKeyFailure(pair.value as OutboxEntry));
     const lanes = storedLanes.map((pair) => pair.value as LaneRecord);
     this.#clock = new ServerClock(this.#host, clock?.value as ClockRecord | undefined);
     let outboxId = (meta?.value as { outboxId?: string } | undefined)?.outboxId;
@@ -407,10 +408,12 @@ export class Outbox {
   }
 
   #seal({ conversationId: id, key }: OutboxEntry, action: Action): Body | Promise<Body> {
-    const onWait = (reason?: Reason): void => {
-      if (this.#isStopped || this.#waitReasons.get(id) === reason) return;
-      if (reason === undefined) this.#waitReasons.delete(id);
-      else this.#waitReasons.set(id, reason);
+    const onWait = (waitReason?: Reason, waitUserId?: string): void => {
+      const held = this.#waitReasons.get(id);
+      const isSame = held?.waitReason === waitReason && held?.waitUserId === waitUserId;
+      if (this.#isStopped || isSame) return;
+      if (waitReason === undefined) this.#waitReasons.delete(id);
+      else this.#waitReasons.set(id, { waitReason, ...(waitUserId && { waitUserId }) });
       for (const entry of this.machine.getEntries(id))
         if (!entry.hasFiles) this.#publishState(entry.key);
     };
@@ -542,9 +545,9 @@ export class Outbox {
   #publishState(key: Key): void {
     const state = this.machine.getState(key);
     if (state === undefined) return;
-    const waitReason = this.#waitReasons.get(this.machine.entry(key)?.conversationId ?? '');
-    const isWaiting = waitReason && state.is === 'SENDING' && state.step === 'queued';
-    this.refs.get(key)?.state.set(isWaiting ? { ...state, waitReason } : state);
+    const wait = this.#waitReasons.get(this.machine.entry(key)?.conversationId ?? '');
+    const isWaiting = wait && state.is === 'SENDING' && state.step === 'queued';
+    this.refs.get(key)?.state.set(isWaiting ? { ...state, ...wait } : state);
     if (state.is === 'SENDING' && state.step === 'uploading') this.#upload(key);
   }
 

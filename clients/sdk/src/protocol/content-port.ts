@@ -14,7 +14,7 @@ export interface EncryptOptions {
   /** Why the server rejected the previous ciphertext. Set if the keys changed in the meantime. */
   readonly refusal?: Reason;
   /** Called while encryption waits for another user, or for this device to be linked. */
-  readonly onWait?: ((reason: Reason) => void) | undefined;
+  readonly onWait?: ((reason: Reason, userId?: string) => void) | undefined;
 }
 
 export interface ContentPort {

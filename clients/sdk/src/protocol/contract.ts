@@ -194,6 +194,10 @@ export interface Body {
     readonly description?: string;
     /** Used in encrypted conversations. The sender of this row can never decrypt the messages in these ranges. */
     readonly undecrypted?: readonly Omit<UndecryptedRange, 'userId'>[];
+    /** Used in encrypted groups. If the row repeats the name or description, these are the rows that set them. */
+    readonly since?: { readonly name?: Sequence; readonly description?: Sequence };
+    /** Used in encrypted groups. The sender asks the members to repeat the name and description. */
+    readonly needsInfo?: boolean;
     readonly closed?: boolean;
     /** This and the following fields are new values if `fields` lists them. Absent means off or empty. */
     readonly channel?: boolean;
@@ -341,6 +345,8 @@ export interface ConversationResource {
   /** Only set for MLS conversations. This device derives these two fields from encrypted rows. */
   readonly undecrypted?: readonly UndecryptedRange[];
   readonly resent?: readonly (readonly [sender: UserId, message: Sequence])[];
+  /** Set by this device in an encrypted group if every other member joined at or after this row. */
+  readonly readersFrom?: Sequence;
   readonly memberCount?: number;
   readonly membersMax?: number;
   readonly settings?: ConversationSettings;

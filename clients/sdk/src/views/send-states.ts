@@ -1,7 +1,7 @@
 /**
  * The delivery states of the user's own messages in one conversation. Each message has its own store, so a receipt that
  * covers many messages only updates the indicators that actually change. States only move forward,
- * unless a recipient reports that it could not decrypt the message.
+ * unless a recipient reports that it could not decrypt the message, or no member was there to get its key.
  */
 import type { Key, SendState } from '../message-interface.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';
@@ -67,6 +67,10 @@ export class SendStates {
 }
 
 function advanceState(tick: SendStateEntry, log: ConversationLog, me: UserId): void {
+  const { encryptedFrom = 0, readersFrom = 0 } = log.resource;
+  // The markers of members who joined later cover the message, but they cannot decrypt it.
+  if (encryptedFrom < tick.sequence && tick.sequence < readersFrom)
+    return tick.state.set({ is: 'SENT' });
   if (log.resource.undecrypted && findUndecrypting(log.resource, tick.sequence, me).size > 0) {
     const isDelivered = tick.sequence <= log.receipts.watermarks.delivered;
     return tick.state.set({ is: isDelivered ? 'DELIVERED' : 'SENT', undecrypted: true });
