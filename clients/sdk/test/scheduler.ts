@@ -61,10 +61,7 @@ export class SeededScheduler implements Scheduler {
     }
   }
 
-  /**
-   * Takes control of platform calls, because the platform's crypto threads finish in arbitrary order, as do operations
-   * on any database that other tests have installed.
-   */
+  /** Takes control of platform calls, because the platform's crypto threads finish in arbitrary order. */
   #takePlatform(): () => void {
     const { subtle } = crypto;
     const inTurn = new Proxy(subtle, {
@@ -82,12 +79,9 @@ export class SeededScheduler implements Scheduler {
         };
       },
     });
-    const database = Reflect.getOwnPropertyDescriptor(globalThis, 'indexedDB');
-    Reflect.deleteProperty(globalThis, 'indexedDB');
     Object.defineProperty(crypto, 'subtle', { value: inTurn, configurable: true });
     return () => {
       Reflect.deleteProperty(crypto, 'subtle');
-      if (database !== undefined) Object.defineProperty(globalThis, 'indexedDB', database);
     };
   }
 }

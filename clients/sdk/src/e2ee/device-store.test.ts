@@ -1,7 +1,7 @@
-import 'fake-indexeddb/auto';
 /** Tests the on-device storage for encryption state on platforms with IndexedDB. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { useIndexedDb } from '../../test/fake-indexeddb.ts';
 import { DeviceStore } from './device-store.ts';
 
 function createFakeDevice(user: string) {
@@ -20,6 +20,8 @@ function createFakeDevice(user: string) {
 }
 
 describe('encryption state on a device', () => {
+  useIndexedDb();
+
   it('is encrypted in the database, readable after a restart, and appears empty elsewhere', async () => {
     const device = createFakeDevice('usr_shelf1');
     await new DeviceStore(device).write([['ring', 'cnv_talk'], { secret: 'plain to see' }]);

@@ -1,9 +1,9 @@
 // @gate
 /** Tests the cache size limit (S12). The oldest data that is not on screen is evicted, and shows up as a gap in the timeline. */
 // This import defines globals that change how devices store keys, so the file cannot share a process with the `sdk` group.
-import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { useIndexedDb } from '../../test/fake-indexeddb.ts';
 import type { Timeline } from '../conversation-interface.ts';
 import { indexedDbStore } from './indexeddb.ts';
 import { memoryStore } from './memory.ts';
@@ -49,6 +49,8 @@ async function setUpHistory(
 }
 
 describe('the cache size limit', () => {
+  useIndexedDb();
+
   for (const [name, make] of [
     ['memory', memoryStore],
     ['IndexedDB', () => indexedDbStore(`bound-${Math.random()}`)],

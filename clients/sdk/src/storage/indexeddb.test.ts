@@ -1,8 +1,8 @@
-import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { deleteDB, openDB } from 'idb';
 import { describe, it } from 'mocha';
+import { useIndexedDb } from '../../test/fake-indexeddb.ts';
 import { testStoreContract } from '../../test/store-contract.ts';
 import { indexedDbFiles } from '../media/indexeddb-files.ts';
 import { indexedDbStore, keepUnsent } from './indexeddb.ts';
@@ -10,6 +10,8 @@ import { ResilientStore } from './resilient-store.ts';
 import { under } from './store-port.ts';
 
 describe('IndexedDB store', () => {
+  useIndexedDb();
+
   testStoreContract((name) => indexedDbStore(name));
 
   it('reads what a previous page wrote', async () => {
