@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { waitFor } from '../../../core/testing/wait-for.ts';
+import { loadCurrentSdk, SdkDevice } from '../../compat/sdk-device.ts';
 import { signAppJwt } from '../../system/server-api/app-jwt.ts';
 import type { Event, EventPage } from '../../harness/users/topic-reader.ts';
 import {
@@ -159,6 +160,7 @@ export const consumerGroups: Feature<{ mediaIds: string[]; committed: Event[] }>
   observe: (world, { mediaIds }) =>
     Promise.all(mediaIds.map((id) => observeFile(world, world.shared.bob, id))),
   async probe(world, { mediaIds, committed }) {
+    await causePresenceEvent(world, committed);
     let missing = [...mediaIds, ...world.shared.tracked.map(({ messageId }) => messageId)];
     const hasCaughtUp = async (): Promise<boolean> => {
       await consume(world, committed);
@@ -177,6 +179,18 @@ export const consumerGroups: Feature<{ mediaIds: string[]; committed: Event[] }>
     await waitFor(hasCaughtUp, () => `the events of ${missing.join(', ')}`, WAIT);
   },
 };
+
+/** The server polls for presence, so it misses the users of other features if they disconnect quickly. */
+async function causePresenceEvent(world: World, committed: Event[]): Promise<void> {
+  const isRecorded = (): boolean => committed.some(({ type }) => type === 'user_status_changed');
+  if (isRecorded()) return;
+  const device = await new SdkDevice(await loadCurrentSdk(), world.url).signUp('ida');
+  try {
+    await waitFor(() => consume(world, committed).then(isRecorded), 'a presence event', WAIT);
+  } finally {
+    await device.stop();
+  }
+}
 
 async function consume(world: World, committed: Event[]): Promise<void> {
   const { service } = world.shared;
