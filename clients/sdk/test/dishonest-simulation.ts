@@ -49,8 +49,8 @@ interface SentMessage {
 
 interface SavedKey {
   readonly code: string;
-  /** The device that created the key. */
-  readonly by: E2eeDevice;
+  /** The device that created the key, or on which the user has confirmed it. */
+  by: E2eeDevice;
   /** The server's copies of the key's vault entries. */
   readonly entries: readonly (readonly [name: string, sealed: string])[];
 }
@@ -196,6 +196,14 @@ export class DishonestSimulation {
    * devices access to all of its data.
    */
   async #removeOthers(device: E2eeDevice): Promise<void> {
+    const key = this.#validKey;
+    if (key !== undefined && (await device.e2ee.wouldInvalidateRecovery('others'))) {
+      if (key.by === device) this.#outcome.faults.push('recovery: a needless warning');
+      if (this.#options.seed % 3 === 0) {
+        await device.e2ee.confirmRecoveryCode(key.code);
+        key.by = device;
+      }
+    } else if (key?.by !== device) this.#outcome.faults.push('recovery: a missing warning');
     await this.#stealOthers(device);
     this.#server.lies = { ...this.#server.lies, keepsDevices: true };
     await device.e2ee.removeOtherDevices();

@@ -3,6 +3,7 @@
  * remove devices and reset passwords, while some responses are lost. The simulation tracks what each device is allowed to read, and at the
  * end compares that with what it can actually read. Chats have timers, and forward secrecy is on for three seeds in four.
  */
+import type { DeviceRecord } from '../src/e2ee/device-record.ts';
 import { DAY_MS } from '../src/e2ee/key-upkeep.ts';
 import type { ConversationId, Message, UserId } from '../src/protocol/contract.ts';
 import { ClientError, getReason } from '../src/protocol/errors.ts';
@@ -16,8 +17,8 @@ import { SeededScheduler } from './scheduler.ts';
 interface SimulatedUser {
   readonly user: UserId;
   readonly devices: E2eeDevice[];
-  /** The recovery key that must work, and the devices that created or received it. */
-  recovery?: { readonly code: string; readonly knownBy: Set<E2eeDevice | 'wiped'> };
+  /** The recovery key that must work, the remaining devices that created or received it, and copies of removed ones. */
+  recovery?: { readonly code: string; readonly knownBy: Set<E2eeDevice>; readonly seenBy: E2eeDevice[] };
   /** True if a key has stopped working and has not been replaced. */
   isKeyInvalid?: boolean;
   /** Earlier rows are unreadable because the account was reset. */
@@ -37,7 +38,7 @@ interface ForbiddenRange {
 interface Intruder {
   readonly device: E2eeDevice;
   readonly closed: readonly ForbiddenRange[];
-  /** A recovery key that the device knew. */
+  /** A recovery key that the device knew, and that has since been retired or replaced. */
   readonly code?: string | undefined;
 }
 
@@ -248,6 +249,7 @@ export class E2eeSimulation {
     const countStored = (): number => this.#server.recoveryHistory.get(user.user)?.length ?? 0;
     await checkKeys(device);
     const storedBefore = countStored();
+    const former = user.recovery;
     if (this.#random.below(INTERRUPTED_OF) === 0)
       device.onHandled = (_, { name }) => {
         if (name === 'recovery') throw new ClientError('COMMIT_UNKNOWN', 'the response was lost');
@@ -258,7 +260,7 @@ export class E2eeSimulation {
     });
     device.onHandled = undefined;
     if (typeof code === 'string') {
-      user.recovery = { code, knownBy: new Set([device]) };
+      user.recovery = { code, knownBy: new Set([device]), seenBy: [] };
       user.isKeyInvalid = false;
     } else if (countStored() > storedBefore) {
       delete user.recovery;
@@ -267,6 +269,8 @@ export class E2eeSimulation {
     }
     // Publishes the key's record if that request was lost.
     await checkKeys(device);
+    await device.until(() => !isRotating(device));
+    if (former !== undefined && former !== user.recovery) this.#lockOut(former.seenBy, former.code);
     this.#verifyRecoveryState(user, device);
   }
 
@@ -309,8 +313,7 @@ export class E2eeSimulation {
 
   async #loseStorage(user: SimulatedUser, device: E2eeDevice): Promise<void> {
     device.storage.clear();
-    // The other devices cannot tell a wiped device from a replaced one.
-    if (user.recovery?.knownBy.delete(device)) user.recovery.knownBy.add('wiped');
+    user.recovery?.knownBy.delete(device);
     await restartDevice(device);
     if (!device.isReady) await this.#letIn(user, device);
   }
@@ -354,9 +357,7 @@ export class E2eeSimulation {
       if (user.recovery?.knownBy.delete(device)) user.recovery.knownBy.add(next);
       await next.start();
     }
-    const owesCommits = (): boolean =>
-      [...next.storage.values()].some(({ key }) => key[1] === 'renew');
-    await next.until(() => !this.#server.vaults.get(user.user)?.has('rotate') && !owesCommits());
+    await next.until(() => !this.#server.vaults.get(user.user)?.has('rotate') && !isRotating(next));
     this.#recordRotation(user, next, stolen);
   }
 
@@ -367,21 +368,28 @@ export class E2eeSimulation {
     removed: readonly (readonly [E2eeDevice, E2eeDevice])[],
   ): void {
     const { recovery } = user;
-    const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
-      return { id, from: rows.length + 1, end: Infinity, isMembers: false };
-    });
     for (const [device, copy] of removed) {
-      const code = recovery?.knownBy.has(device) ? recovery.code : undefined;
-      this.#intruders.push({ device: copy, closed, code });
+      if (recovery?.knownBy.delete(device)) recovery.seenBy.push(copy.clone());
+      this.#lockOut([copy]);
     }
     if (recovery === undefined) return;
-    const survives = [...recovery.knownBy].every((each) => user.devices.some((d) => d === each));
+    // A key that only removed devices knew could have been planted by one of them.
+    const survives = recovery.knownBy.size > 0;
     this.#outcome[survives ? 'survived' : 'invalidated']++;
     if (!survives) {
+      this.#lockOut(recovery.seenBy, recovery.code);
       delete user.recovery;
       user.isKeyInvalid = true;
     }
     this.#verifyRecoveryState(user, by);
+  }
+
+  /** From now on, these copies must decrypt nothing, even with the code. */
+  #lockOut(copies: readonly E2eeDevice[], code?: string): void {
+    const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
+      return { id, from: rows.length + 1, end: Infinity, isMembers: false };
+    });
+    for (const device of copies) this.#intruders.push({ device, closed, code });
   }
 
   #verifyRecoveryState({ recovery, isKeyInvalid }: SimulatedUser, device: E2eeDevice): void {
@@ -446,7 +454,7 @@ export class E2eeSimulation {
     await this.#passDays(WINDOW_DAYS);
     await this.#turns.idle();
     for (const { user, devices, recovery } of this.#users) {
-      if (recovery?.knownBy.has('wiped')) continue;
+      if (recovery?.knownBy.size === 0) continue;
       for (const id of new Set(expired.map((row) => row.id)))
         for (const device of logs.get(id)?.members.has(user) ? devices : []) {
           const opened = await decryptRecording(device, id);
@@ -514,6 +522,12 @@ async function checkKeys(device: E2eeDevice): Promise<void> {
     .catch((error: unknown) => {
       if (getReason(error) !== 'BAD_FIELD') throw error;
     });
+}
+
+function isRotating({ storage }: E2eeDevice): boolean {
+  const { recovery, isChanging } = storage.get('e2ee/account')?.value as DeviceRecord;
+  const owesCommits = [...storage.values()].some(({ key }) => key[1] === 'renew');
+  return recovery?.exposed !== undefined || isChanging === true || owesCommits;
 }
 
 async function restartDevice(device: E2eeDevice): Promise<void> {

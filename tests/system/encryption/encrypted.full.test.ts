@@ -244,7 +244,7 @@ describe('encrypted conversations', () => {
     const newPassword = 'a longer and better passphrase';
     await auth.changePassword({ oldPassword: account.password, newPassword });
     // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. The rotation
-    // invalidates the recovery key, because the removed phone created it.
+    // invalidates the recovery key, because only the removed phone has seen it.
     (laptop.e2ee as unknown as EncryptionPort).online();
     await waitFor(() => laptop.e2ee.state.get().recoveryProblem === 'invalidated', 'the rotation');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);

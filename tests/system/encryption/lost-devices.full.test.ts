@@ -220,6 +220,24 @@ describe('a family that loses devices', () => {
         );
       });
 
+  it('keeps the recovery key through a password change after the browser that created it was cleared', async () => {
+    const family = new Family();
+    let device = await family.start();
+    const code = await device.e2ee.newRecoveryCode();
+    const clearAndRecover = async (): Promise<void> => {
+      await device.client.stop();
+      device = await family.signIn('phone');
+      await device.e2ee.recover(code);
+    };
+    await clearAndRecover();
+    await device.auth.changePassword({ oldPassword: PASSWORD, newPassword: PASSWORD });
+    await device.e2ee.removeOtherDevices();
+    assert.deepEqual(device.e2ee.state.get(), { phase: 'ready', hasRecovery: true });
+    await family.write(family.mum, 'after the change');
+    await clearAndRecover();
+    await family.see(device, family.history);
+  });
+
   it('warns the sender when the recipient has signed out of the only device', async () => {
     const family = new Family();
     const phone = await family.start();

@@ -3,7 +3,7 @@
  * device to device. This device either has the keys (`ready`) or is waiting to be linked (`locked`).
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
-import type { UserId } from '../protocol/contract.ts';
+import type { DeviceId, UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
 import { badCodeError, createLinkCode, parseLinkCode } from './codes.ts';
@@ -143,16 +143,12 @@ export class AccountKeys {
     this.#recovery = new RecoveryKeys({
       vault: this.#vault,
       suite: groups.suite,
-      encrypted: options.encrypted,
       me: () => client.me(),
       getDeviceKey: () => this.#getRecord().deviceKey.publicKey,
       getRecord: () => this.#record?.recovery ?? {},
       save: (recovery) => this.#save({ recovery }),
       buildHandover: () => this.#buildHandover(this.#getSecrets()),
-      listRecipients: async () => [
-        this.#getRecord().deviceKey.publicKey,
-        ...(await this.#listRecipients()).map(({ sealed }) => toBase64(readDeviceKey(sealed))),
-      ],
+      listRecipients: () => this.#listRecipients(),
     });
     this.renewal = new VaultKeyRenewal({
       client,
@@ -212,7 +208,7 @@ export class AccountKeys {
   }
 
   get isRotationDue(): boolean {
-    return (this.#isRotationDue || this.#recovery.isPlanted) && !this.#isLocked;
+    return (this.#isRotationDue || this.#recovery.needsRotation) && !this.#isLocked;
   }
 
   get revoked(): readonly string[] {
@@ -343,6 +339,27 @@ export class AccountKeys {
     });
   }
 
+  confirmRecoveryCode(code: string): Promise<void> {
+    return this.#queue.run(async () => {
+      await this.#check();
+      this.#requireUnlocked();
+      await this.#recovery.vouch(code, await this.#recovery.readEntry());
+      await this.#check();
+      const { hasRecovery } = this.#options.state.get();
+      if (!hasRecovery || !(await this.#recovery.survivesRotation('others')))
+        throw badCodeError('belongs to a recovery key that has been replaced');
+    });
+  }
+
+  wouldInvalidateRecovery(removed: readonly DeviceId[] | 'others'): Promise<boolean> {
+    return this.#queue.run(async () => {
+      await this.#check();
+      if (!this.#options.state.get().hasRecovery) return false;
+      // A locked device does not know which device will rotate the keys.
+      return this.#isLocked || !(await this.#recovery.survivesRotation(removed));
+    });
+  }
+
   /**
    * A device that changes the keys writes `recovery` and then lists the devices. This device signs its entry and then
    * reads `recovery` again, so it receives a concurrent key in at least one of the two ways.
@@ -366,6 +383,9 @@ export class AccountKeys {
         handover = await this.#recovery.open(code, entry).catch(ignorePermanent);
       }
       if (this.#isLocked) throw badCodeError('unlocks only keys that have been replaced');
+      // The rotation after a password reset would otherwise retire a key that has no record.
+      if (this.#record?.recovery?.key === undefined)
+        await this.#recovery.vouch(code, entry).catch(ignorePermanent);
     });
   }
 
@@ -557,7 +577,7 @@ export class AccountKeys {
       if (isLeftOut) await this.#requestMissedKey(found).catch(ignorePermanent);
       for (const entry of [...sent, ...former]) await this.#handover.recordExposure(entry);
     }
-    // Sign before updating the recovery key, because a device that finds an unlisted device in `knownBy` retires it.
+    // Sign before updating the recovery key, because a device that finds none of `knownBy` listed retires it.
     if (!this.#isLocked && !this.renewal.isRestored) {
       await this.#signDevice(found.get(device));
       if (code !== undefined) await this.#confirmLink(code);

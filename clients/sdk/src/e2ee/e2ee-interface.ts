@@ -42,7 +42,8 @@ export interface EncryptionState {
   readonly hasRecovery: boolean;
   /**
    * `invalidated`: the account's recovery key has stopped working. Tell the user until they create a new one. `legacy`:
-   * the key works, but an SDK of version 0.5.0 or earlier created it, so the next key rotation invalidates it.
+   * the key works, but an SDK of version 0.5.0 or earlier created it, so the next key rotation invalidates it,
+   * unless the user first enters it with `confirmRecoveryCode` or `recover`.
    */
   readonly recoveryProblem?: 'invalidated' | 'legacy' | undefined;
   /** Set from a call of `beginAnew` until the client is replaced or linked again. The device then has no earlier history. */
@@ -81,9 +82,20 @@ export interface EndToEnd extends E2eePort {
   setVerified(user: UserId, isVerified: boolean, conversation?: ConversationId): Promise<void>;
   /**
    * Generates a recovery key of 24 letters and digits in groups of four, and invalidates any previous one. A failed
-   * call may also invalidate the previous key. `state` then reports `recoveryProblem`.
+   * call may also invalidate the previous key. `state` then reports `recoveryProblem`. If the previous key has survived
+   * a key rotation, the keys are rotated again in the background, so that it cannot decrypt new messages.
    */
   newRecoveryCode(): Promise<string>;
+  /**
+   * Whether the recovery key may stop working if you remove these devices, or all `others` as a password change does.
+   * If so, tell the user first, and offer `confirmRecoveryCode`. False if the account has no valid recovery key.
+   */
+  wouldInvalidateRecovery(removed: readonly DeviceId[] | 'others'): Promise<boolean>;
+  /**
+   * Records that the user knows the recovery key, so that it survives every key rotation on this device. On a locked
+   * device, this is the same as `recover`. Rejects with BAD_FIELD if the code is wrong.
+   */
+  confirmRecoveryCode(code: string): Promise<void>;
   /** Restores the account's keys and history on a locked device. Rejects with BAD_FIELD if the code is wrong. */
   recover(code: string): Promise<void>;
   /**
@@ -114,8 +126,8 @@ export interface EndToEnd extends E2eePort {
   beginAnew(): Promise<void>;
   /**
    * Rotates the account's keys after devices are removed, so that those devices cannot read new messages. Pass their
-   * IDs to exclude them even if the server still lists them. The recovery key keeps working, unless
-   * it was created or entered on a removed device. `state` then reports `recoveryProblem`.
+   * IDs to exclude them even if the server still lists them. The recovery key keeps working if it
+   * was created or entered on a remaining device. Otherwise, `state` reports `recoveryProblem`.
    */
   changeKeys(removed?: readonly DeviceId[]): Promise<void>;
   /**

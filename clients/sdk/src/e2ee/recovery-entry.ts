@@ -58,10 +58,7 @@ export async function deriveRecipient(
   };
 }
 
-/**
- * An SDK up to 0.5.0 does not report that a recovery key was entered, but it publishes the conversation IDs that it
- * receives. Format 1 therefore lists this ID, which belongs to no conversation.
- */
+/** SDKs 0.6.0 and 0.7.0 listed this ID among the encrypted conversations of format 1. It belongs to no conversation. */
 export function deriveUsageMarker({ publicKey }: RecoveryRecipient): ConversationId {
   return encodeId('cnv', sha256(fromBase64(publicKey)).subarray(0, MARKER_BYTES));
 }

@@ -10,7 +10,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { encodeJson } from './device-keys.ts';
-import { deriveRecipient, deriveUsageMarker, encryptForRecipient } from './recovery-entry.ts';
+import { deriveRecipient, encryptForRecipient } from './recovery-entry.ts';
 import { createSuite } from './suite.ts';
 import { encryptEntry } from './vault.ts';
 
@@ -91,26 +91,86 @@ describe('a recovery key', () => {
     assert.deepEqual(await readTexts(await recover()), ['before', 'after']);
   });
 
-  it('is reported as invalidated once a device that received it is removed, until it is replaced', async () => {
-    const { phone, laptop, recover } = await setUp();
+  for (const where of ['created', 'recovered', 'confirmed'] as const)
+    it(`survives a password change on a device where it was ${where}`, async () => {
+      const { fixture, phone, laptop, code, recover } = await setUp();
+      const device = { created: phone, recovered: await recover(), confirmed: laptop }[where];
+      assert.equal(await device.e2ee.wouldInvalidateRecovery('others'), where === 'confirmed');
+      if (where === 'confirmed') await device.e2ee.confirmRecoveryCode(code);
+      assert.equal(await device.e2ee.wouldInvalidateRecovery('others'), false);
+      await device.e2ee.removeOtherDevices();
+      await device.write(DM, 'after');
+      assert.deepEqual(device.e2ee.state.get(), VALID);
+      const next = await fixture.startDevice(ANA, 'next');
+      assert.equal(await next.e2ee.wouldInvalidateRecovery([]), true);
+      await next.e2ee.confirmRecoveryCode(code);
+      assert.deepEqual(await readTexts(next), ['before', 'after']);
+    });
+
+  it('survives the removal of its creator if another remaining device has seen the code', async () => {
+    const { laptop, recover } = await setUp();
     await recover();
-    await phone.e2ee.changeKeys(['new']);
-    laptop.restart();
-    await laptop.start();
-    await laptop.until(() => laptop.e2ee.state.get().recoveryProblem !== undefined);
-    for (const { e2ee } of [phone, laptop]) assert.deepEqual(e2ee.state.get(), INVALIDATED);
-    await laptop.e2ee.newRecoveryCode();
+    assert.equal(await laptop.e2ee.wouldInvalidateRecovery(['phone', 'new']), true);
+    assert.equal(await laptop.e2ee.wouldInvalidateRecovery(['phone']), false);
+    await laptop.e2ee.changeKeys(['phone']);
     assert.deepEqual(laptop.e2ee.state.get(), VALID);
   });
 
-  it('is retired by a rotation if the vault shows that an SDK up to 0.5.0 recovered with it', async () => {
-    const { phone, code, vault } = await setUp();
-    const marker = deriveUsageMarker(
-      await deriveRecipient({ code, userId: ANA }, await createSuite()),
-    );
-    vault.set('encrypted', { version: 99, sealed: btoa(marker) });
-    await phone.e2ee.changeKeys();
-    assert.deepEqual(phone.e2ee.state.get(), INVALIDATED);
+  it("is not confirmed by the user's code after a stolen device has replaced it", async () => {
+    const { phone, laptop, code, recover } = await setUp();
+    const planted = await laptop.e2ee.newRecoveryCode();
+    await assert.rejects(phone.e2ee.confirmRecoveryCode(code), /is incorrect/);
+    assert.equal(await phone.e2ee.wouldInvalidateRecovery(['laptop']), true);
+    await phone.e2ee.changeKeys(['laptop']);
+    await assert.rejects(recover(planted), { reason: 'BAD_FIELD' });
+  });
+
+  it("is not confirmed if a stolen device has put its own public key in the key's record", async () => {
+    const { phone, laptop, code, vault } = await setUp();
+    const { publicKey } = readRecord(phone).deviceKey;
+    await forgeRecord(phone, { key: { ...readRecord(phone).recovery?.key, publicKey } });
+    await assert.rejects(laptop.e2ee.confirmRecoveryCode(code), /has been replaced/);
+    assert.equal(vault.has('recovery'), false);
+  });
+
+  for (const how of ['confirmRecoveryCode', 'recover'] as const)
+    it(`survives without a record, as from an SDK up to 0.5.0, after ${how}`, async () => {
+      const { fixture, laptop, code, vault, recover } = await setUp();
+      vault.delete('recovery-key');
+      const device = how === 'recover' ? await fixture.startDevice(ANA, 'tablet') : laptop;
+      assert.equal(await device.e2ee.wouldInvalidateRecovery([]), true);
+      await device.e2ee[how](code);
+      await device.e2ee.removeOtherDevices();
+      await device.write(DM, 'after');
+      assert.deepEqual(await readTexts(await recover()), ['before', 'after']);
+    });
+
+  it('opens no later message for a thief who saw the code, once the user has replaced it', async () => {
+    const { phone, code, vault, recover } = await setUp();
+    const stolen = await recover();
+    const thief = stolen.clone();
+    await stolen.port.stop();
+    await phone.e2ee.removeOtherDevices();
+    await phone.write(DM, 'exposed');
+    const versionBefore = vault.get('packages')?.version;
+    await phone.e2ee.newRecoveryCode();
+    await phone.until(() => vault.get('packages')?.version !== versionBefore);
+    await phone.write(DM, 'after');
+    await thief.recoverFromHistory(code);
+    const texts = await readTexts(thief);
+    assert.deepEqual([texts.length, texts.at(-1)], [3, undefined]);
+  });
+
+  it('is reported as invalidated once no remaining device has seen the code, until it is replaced', async () => {
+    const { fixture, phone, laptop } = await setUp();
+    const tablet = await fixture.linkDevice(ANA, 'tablet', phone);
+    await tablet.e2ee.changeKeys(['phone']);
+    laptop.restart();
+    await laptop.start();
+    await laptop.until(() => laptop.e2ee.state.get().recoveryProblem !== undefined);
+    for (const { e2ee } of [tablet, laptop]) assert.deepEqual(e2ee.state.get(), INVALIDATED);
+    await laptop.e2ee.newRecoveryCode();
+    assert.deepEqual(laptop.e2ee.state.get(), VALID);
   });
 
   it('is reported as invalidated if an SDK up to 0.5.0 deleted its entry', async () => {
@@ -214,7 +274,7 @@ describe('a recovery key', () => {
   });
 
   for (const damage of ['undecryptable', 'truncated', 'malformed'] as const)
-    it(`is retired by a rotation if its record is ${damage}`, async () => {
+    it(`survives a rotation by its creator if its record is ${damage}`, async () => {
       const { phone, vault, recover } = await setUp();
       const thief = await recover();
       await thief.port.stop();
@@ -226,8 +286,7 @@ describe('a recovery key', () => {
           sealed: toBase64(sealed.slice(0, damage === 'truncated' ? 2 : undefined)),
         });
       await phone.e2ee.removeOtherDevices();
-      assert.deepEqual(phone.e2ee.state.get(), INVALIDATED);
-      assert.equal(vault.has('recovery'), false);
+      assert.deepEqual(phone.e2ee.state.get(), VALID);
     });
 
   for (const [how, entry] of [

@@ -1,13 +1,14 @@
 /**
- * Keeps the recovery key working through key rotations. The key receives new secrets only if every device that could
- * know it receives them too. Otherwise it is retired, and the state reports that until the user replaces it.
+ * Keeps the recovery key working through key rotations. A stolen device can plant a key of its own, so a key receives new
+ * secrets only if a remaining device has seen its code. Otherwise it is retired, and the state reports that until the user
+ * replaces it.
  */
-import type { UserId } from '../protocol/contract.ts';
+import { toBase64 } from '../media/bytes.ts';
+import type { DeviceId, UserId } from '../protocol/contract.ts';
 import { getReason } from '../protocol/errors.ts';
 import { badCodeError, createRecoveryCode } from './codes.ts';
-import { encodeJson, type Handover } from './device-keys.ts';
+import { encodeJson, type Handover, parseDeviceId, readDeviceKey } from './device-keys.ts';
 import type { EncryptionState } from './e2ee-interface.ts';
-import type { EncryptedSet } from './encrypted-set.ts';
 import { RECOVERY, RECOVERY_KEY } from './key-upkeep.ts';
 import { PACKAGES } from './own-packages.ts';
 import {
@@ -61,6 +62,8 @@ export interface RecoveryRecord extends SharedRecovery {
   readonly own?: readonly OwnKey[];
   /** The IDs of keys that this device may have stored in the vault without displaying their codes. */
   readonly pending?: readonly string[];
+  /** The ID of a key that this device replaced after the key had received the secrets of a rotation. */
+  readonly exposed?: string | undefined;
 }
 
 export type RecoveryState = Pick<EncryptionState, 'hasRecovery' | 'recoveryProblem'>;
@@ -68,14 +71,13 @@ export type RecoveryState = Pick<EncryptionState, 'hasRecovery' | 'recoveryProbl
 interface RecoveryKeysOptions {
   readonly vault: Vault;
   readonly suite: Suite;
-  readonly encrypted: EncryptedSet;
   me(): UserId;
   getDeviceKey(): string;
   getRecord(): RecoveryRecord;
   save(record: RecoveryRecord): Promise<void>;
   buildHandover(): Handover;
-  /** Returns the public keys of the devices that receive new secrets, including this one. */
-  listRecipients(): Promise<readonly string[]>;
+  /** Returns the entries of the devices that may receive new secrets. */
+  listRecipients(): Promise<readonly VaultEntry[]>;
 }
 
 type Entries = ReadonlyMap<string, VaultEntry>;
@@ -83,7 +85,7 @@ type Entries = ReadonlyMap<string, VaultEntry>;
 const RETIRED_MAX = 100;
 const OWN_MAX = 10;
 const KNOWN_BY_MAX = 20;
-/** Replaces a `knownBy` that has grown too long. It matches no device, so the next rotation retires the key. */
+/** Replaces a `knownBy` that has grown too long. It matches no device, so only a device's own record keeps the key. */
 const TOO_MANY = 'many';
 const TRIES_MAX = 5;
 
@@ -95,14 +97,11 @@ export class RecoveryKeys {
     this.#options = options;
   }
 
-  /**
-   * True if the key names this device, which has never seen the code. Another device planted it, and may have received
-   * secrets through it, so the keys must be rotated.
-   */
-  get isPlanted(): boolean {
-    const { key } = this.#options.getRecord();
-    if (key === undefined || this.#isOwn(key)) return false;
-    return key.knownBy.includes(this.#options.getDeviceKey());
+  /** True if a key that someone else may know has received the current secrets. */
+  get needsRotation(): boolean {
+    const { key, exposed, retired = [] } = this.#options.getRecord();
+    if (key !== undefined && !this.#isOwn(key)) return this.#isPlanted(key);
+    return exposed !== undefined && retired.includes(exposed);
   }
 
   /**
@@ -114,20 +113,13 @@ export class RecoveryKeys {
     const code = { code: createRecoveryCode(), userId: this.#options.me() };
     const { publicKey, binding } = await deriveRecipient(code, suite);
     const handover = this.#options.buildHandover();
-    const encrypted = [...(handover.encrypted ?? []), deriveUsageMarker({ publicKey, binding })];
-    const sealed = await encryptWithCode(code, { ...handover, encrypted });
+    const sealed = await encryptWithCode(code, handover);
     const former = await this.readEntry();
     const id = readRecoveryId(sealed);
-    const key = {
-      id,
-      publicKey,
-      binding,
-      accountKey: handover.publicKey,
-      coverage: getCoverage(handover.vaultKeys),
-      knownBy: [this.#options.getDeviceKey()],
-    };
+    const key = this.#describeOwnKey(id, { publicKey, binding }, handover);
     const { pending = [] } = this.#options.getRecord();
-    await this.#save({ pending: [...pending, id].slice(-OWN_MAX) });
+    const exposed = former && readCoverage(former.sealed) && readRecoveryId(former.sealed);
+    await this.#save({ pending: [...pending, id].slice(-OWN_MAX), ...(exposed && { exposed }) });
     this.#creatingId = id;
     try {
       const version = await vault.put(RECOVERY, sealed, former?.version ?? 0);
@@ -158,6 +150,22 @@ export class RecoveryKeys {
     return { ...handover, encrypted: (handover.encrypted ?? []).filter((id) => id !== marker) };
   }
 
+  /**
+   * Like `open`, but takes no secrets from the entry. Call this on a device with keys, between two calls of `update`.
+   * The code also completes a key whose record is missing, as with SDKs up to 0.5.0.
+   */
+  async vouch(typed: string, entry: VaultEntry | undefined): Promise<void> {
+    const handover = await this.open(typed, entry);
+    const { key, seen, retired = [] } = this.#options.getRecord();
+    const code = { code: typed, userId: this.#options.me() };
+    const { publicKey, binding } = await deriveRecipient(code, this.#options.suite);
+    const id = entry && readRecoveryId(entry.sealed);
+    if (id === undefined || id !== seen || retired.includes(id)) return;
+    if (retired.includes(publicKey)) return this.retire([id]);
+    const known = key ?? this.#describeOwnKey(id, { publicKey, binding }, handover);
+    await this.#save({ key: { ...known, publicKey, binding } });
+  }
+
   /** The writer of an entry chooses its ID, so this also retires the public key, if this device knows it. */
   retire(names: readonly string[]): Promise<void> {
     const { key, retired = [], own } = this.#options.getRecord();
@@ -177,11 +185,12 @@ export class RecoveryKeys {
   async observe(found: Entries): Promise<void> {
     const entry = found.get(RECOVERY);
     const id = entry && readRecoveryId(entry.sealed);
-    const { seen, key, pending = [] } = this.#options.getRecord();
+    const { seen, key, pending = [], exposed } = this.#options.getRecord();
     const replaced = [seen, key?.id].flatMap((each) => (each && each !== id ? [each] : []));
     const neverDisplayed = pending.filter((each) => each === id && each !== this.#creatingId);
     await this.retire([...replaced, ...neverDisplayed]);
-    await this.#save({ seen: id });
+    const isStillInUse = exposed === id && this.#creatingId === undefined;
+    await this.#save({ seen: id, ...(isStillInUse && { exposed: undefined }) });
   }
 
   /**
@@ -197,9 +206,10 @@ export class RecoveryKeys {
       );
       try {
         await this.observe(found);
-        const shared = await this.#merge(found.get(RECOVERY_KEY), mode);
+        const shared = await this.#merge(found.get(RECOVERY_KEY));
         await this.#updateEntry(found, mode);
         if (reason !== 'renewal') await this.#publish(found.get(RECOVERY_KEY), shared, mode);
+        if (reason === 'rotation') await this.#save({ exposed: undefined });
         return found;
       } catch (error) {
         if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
@@ -207,11 +217,11 @@ export class RecoveryKeys {
     }
   }
 
-  /** False if a rotation would retire the recovery key. Call this after `update`. */
-  async survivesRotation(): Promise<boolean> {
+  /** False if a rotation that excludes these devices would retire the recovery key. Call this after `update`. */
+  async survivesRotation(removed: readonly DeviceId[] | 'others' = []): Promise<boolean> {
     const { key, seen, retired = [] } = this.#options.getRecord();
     if (seen === undefined || retired.includes(seen)) return true;
-    return key !== undefined && this.#maySurvive(key);
+    return key !== undefined && this.#maySurvive(key, removed);
   }
 
   getState(found: Entries, isLocked: boolean): RecoveryState {
@@ -229,10 +239,7 @@ export class RecoveryKeys {
   }
 
   /** Returns the vault's record, or undefined if this device cannot read it. */
-  async #merge(
-    entry: VaultEntry | undefined,
-    mode: 'check' | 'rotation',
-  ): Promise<SharedRecovery | undefined> {
+  async #merge(entry: VaultEntry | undefined): Promise<SharedRecovery | undefined> {
     const { vaultKeys, publicKey: accountKey } = this.#options.buildHandover();
     const open = entry && (await decryptEntry(entry, vaultKeys));
     const shared = open && parseShared(open);
@@ -253,9 +260,7 @@ export class RecoveryKeys {
       const knownBy = [...new Set([...key.knownBy, ...(offered?.knownBy ?? []), ...self])].sort();
       const isTooLong = knownBy.length > KNOWN_BY_MAX || knownBy.includes(TOO_MANY);
       const isContested = offered !== undefined && offered.publicKey !== key.publicKey;
-      // An unreadable record may name further devices that know the key.
-      const isUncertain = mode === 'rotation' && entry !== undefined && shared === undefined;
-      if (isContested || isUncertain || key.accountKey !== accountKey) retired.push(key.id);
+      if (isContested || key.accountKey !== accountKey) retired.push(key.id);
       await this.#save({ key: { ...key, knownBy: isTooLong ? [TOO_MANY] : knownBy } });
     }
     await this.retire(retired);
@@ -286,12 +291,18 @@ export class RecoveryKeys {
     }
   }
 
-  async #maySurvive(key: RecoveryKey): Promise<boolean> {
-    const { encrypted } = this.#options;
-    await encrypted.share();
-    if (this.isPlanted || encrypted.has(deriveUsageMarker(key))) return false;
-    const recipients = await this.#options.listRecipients();
-    return key.knownBy.length > 0 && key.knownBy.every((each) => recipients.includes(each));
+  async #maySurvive(
+    key: RecoveryKey,
+    removed: readonly DeviceId[] | 'others' = [],
+  ): Promise<boolean> {
+    if (this.#isOwn(key)) return true;
+    if (removed === 'others' || this.#isPlanted(key)) return false;
+    const entries = await this.#options.listRecipients();
+    const listKeys = (some: readonly VaultEntry[]): string[] =>
+      some.map(({ sealed }) => toBase64(readDeviceKey(sealed)));
+    // The server also removes a device's other IDs.
+    const leaving = listKeys(entries.filter((entry) => removed.includes(parseDeviceId(entry))));
+    return listKeys(entries).some((each) => key.knownBy.includes(each) && !leaving.includes(each));
   }
 
   async #publish(
@@ -316,6 +327,21 @@ export class RecoveryKeys {
   #isOwn(key: RecoveryKey): boolean {
     const { own = [] } = this.#options.getRecord();
     return own.some(({ id, publicKey }) => id === key.id && publicKey === key.publicKey);
+  }
+
+  /** True if the key names this device, which has never seen the code. */
+  #isPlanted(key: RecoveryKey): boolean {
+    return !this.#isOwn(key) && key.knownBy.includes(this.#options.getDeviceKey());
+  }
+
+  #describeOwnKey(id: string, recipient: RecoveryRecipient, handover: Handover): RecoveryKey {
+    return {
+      id,
+      ...recipient,
+      accountKey: handover.publicKey,
+      coverage: getCoverage(handover.vaultKeys),
+      knownBy: [this.#options.getDeviceKey()],
+    };
   }
 
   #listOwnWith(key: OwnKey): OwnKey[] {

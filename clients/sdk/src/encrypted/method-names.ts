@@ -7,6 +7,8 @@ export const KEY_METHODS = [
   'safetyNumber',
   'setVerified',
   'newRecoveryCode',
+  'wouldInvalidateRecovery',
+  'confirmRecoveryCode',
   'recover',
   'waitingDevices',
   'approve',
