@@ -139,12 +139,12 @@ describe('encryption by default', function () {
     );
   });
 
-  it('keeps the recovery key through a password reset, until its device is removed', async () => {
+  it('keeps the recovery key through a password reset and the removal of the device that created it', async () => {
     await press(app, 'Create a key');
     const groups = app.getByRole('dialog').locator('.grouped span');
     await groups.first().waitFor();
     const recoveryKey = (await groups.allInnerTexts()).join('');
-    await press(app, 'Done');
+    await press(app, 'I saved it');
     await safari.close();
     await resetPassword(server, 'ben');
     await signIn(phone, 'ben', app);
@@ -166,13 +166,10 @@ describe('encryption by default', function () {
     await press(next, 'Settings');
     await press(next, 'Signed-in devices');
     await press(next, 'Sign out all other devices');
-    await next.getByRole('dialog').getByText('Your recovery key no longer works').waitFor();
-    await next.reload();
-    const card = next.getByRole('group', { name: 'Recovery key' });
-    await card.getByText('Your recovery key no longer works').waitFor();
-    await checkBothSizes(next, 'invalidated recovery key');
-    await press(next, 'Create a key');
-    await card.waitFor({ state: 'detached' });
+    await press(next, 'Sign out');
+    await next.getByText('Your encryption keys have changed').waitFor();
+    await next.getByText('Your recovery key keeps working').waitFor();
+    await checkBothSizes(next, 'kept recovery key');
   });
 
   it('still applies to a group that is created before the app has connected', async () => {

@@ -183,7 +183,7 @@ describe('encrypted conversations in browsers', () => {
     await sheet.getByRole('button', { name: 'Save' }).click();
     const file = readFileSync(await (await saved).path(), 'utf8');
     assert.ok(file.includes(recoveryCode) && file.includes(names.alice));
-    await sheet.getByRole('button', { name: 'Done' }).click();
+    await sheet.getByRole('button', { name: 'I saved it' }).click();
     const found = await onNewDevice(names.alice);
     await found.getByRole('button', { name: 'Use recovery key' }).click();
     await found.getByLabel('Recovery key').fill(recoveryCode.toLowerCase());
@@ -293,12 +293,13 @@ describe('encrypted conversations in browsers', () => {
     await reported.waitFor({ state: 'detached' });
   });
 
-  it('give a signed-out device no new keys, and report that it knew the recovery key', async () => {
+  it('give a signed-out device no new keys, and keep the recovery key', async () => {
     await alice.getByRole('button', { name: 'Settings' }).click();
     await alice.getByRole('button', { name: 'Signed-in devices' }).click();
     await alice.getByRole('button', { name: 'Sign out all other devices' }).click();
+    await alice.getByRole('button', { name: 'Sign out', exact: true }).click();
     await alice.getByText('Your encryption keys have changed').waitFor();
-    await alice.getByRole('dialog').getByText('Your recovery key no longer works').waitFor();
+    await alice.getByText('Your recovery key keeps working').waitFor();
     await alice.keyboard.press('Escape');
     await openFromList(bob, 'Alice Ray');
     await send(alice, 'after that');

@@ -18,6 +18,7 @@ import {
   openEncryptionSettings,
   openFromList,
   pageErrors,
+  PASSWORD,
   readTexts,
   send,
   signIn,
@@ -30,6 +31,10 @@ const RESET = 'Messages from before you reset encryption';
 
 const press = (page: Page, name: string): Promise<void> =>
   page.getByRole('button', { name, exact: true }).last().click();
+
+async function readKey(page: Page): Promise<string> {
+  return (await page.locator('.grouped', { hasText: /\w{4}/ }).innerText()).replaceAll(/\s+/g, ' ');
+}
 
 async function check(page: Page, screen: string, text: string): Promise<void> {
   await page.getByText(text).first().waitFor();
@@ -51,6 +56,7 @@ describe('a user who loses browsers', () => {
   const dadName = uniqueUsername('dad');
   let mum: Page;
   let dad: Page;
+  let key = '';
   const openBrowser = async (): Promise<Page> =>
     signIn(await fixture.newDevice({}, server), dadName);
 
@@ -60,6 +66,48 @@ describe('a user who loses browsers', () => {
     await page.getByRole('button', { name: 'Link a device' }).waitFor();
     await page.keyboard.press('Escape');
     return page;
+  }
+
+  async function linkBrowser(): Promise<Page> {
+    const page = await openBrowser();
+    const link = await page.locator('.link-qr[data-link]').getAttribute('data-link');
+    await openEncryptionSettings(dad);
+    await press(dad, 'Link a device');
+    await dad.getByLabel('Or enter the code from the new device').fill(String(link).slice(-19));
+    await press(dad, 'Link device');
+    await page.getByText('You can now read your encrypted messages').waitFor();
+    return page;
+  }
+
+  async function moveToLinkedBrowser(): Promise<void> {
+    await dad.reload();
+    const next = await linkBrowser();
+    await dad.context().close();
+    dad = next;
+    await press(dad, 'Settings');
+  }
+
+  async function changePassword(): Promise<void> {
+    await dad.getByLabel('Current password').fill(PASSWORD);
+    await dad.getByLabel('New password').fill(PASSWORD);
+    await press(dad, 'Change password');
+  }
+
+  async function tryToLeave(): Promise<void> {
+    for (let i = 0; i < 3; i++) {
+      await dad.keyboard.press('Escape');
+      await dad.goBack();
+    }
+  }
+
+  async function clearAndRecover(): Promise<void> {
+    await dad.context().close();
+    dad = await openBrowser();
+    await press(dad, 'Use recovery key');
+    await dad.getByRole('textbox', { name: 'Recovery key' }).fill(key);
+    await press(dad, 'Link this device');
+    await openFromList(dad, 'Maria Okafor');
+    await waitForRows(dad, (rows) => rows.at(-1)?.text === 'Welcome back');
   }
 
   before(async () => {
@@ -125,14 +173,7 @@ describe('a user who loses browsers', () => {
   });
 
   it('is offered a recovery key despite a closed private window, and gets the messages back', async () => {
-    const window = await openBrowser();
-    const link = await window.locator('.link-qr[data-link]').getAttribute('data-link');
-    await openEncryptionSettings(dad);
-    await press(dad, 'Link a device');
-    await dad.getByLabel('Or enter the code from the new device').fill(String(link).slice(-19));
-    await press(dad, 'Link device');
-    await window.getByText('You can now read your encrypted messages').waitFor();
-    await window.context().close();
+    await (await linkBrowser()).context().close();
     await press(dad, 'Back');
     await press(dad, 'Change password');
     await check(dad, 'password', 'this may become the only device with your keys');
@@ -147,8 +188,8 @@ describe('a user who loses browsers', () => {
     await press(dad, 'I no longer have this device');
     await dad.getByText('Sign out and lose your encrypted messages?').waitFor();
     await press(dad, 'Create a recovery key');
-    const key = await dad.locator('.grouped', { hasText: /\w{4}/ }).innerText();
-    await press(dad, 'Done');
+    key = await readKey(dad);
+    await press(dad, 'I saved it');
     await dad.getByText('you’ll need another linked device or your recovery key').waitFor();
     await press(dad, 'Sign out');
     await dad.getByLabel('Username').waitFor();
@@ -157,11 +198,56 @@ describe('a user who loses browsers', () => {
     await press(dad, 'I no longer have this device');
     await check(dad, 'device-lost-with-key', 'Your recovery key restores your messages.');
     await press(dad, 'Use recovery key');
-    await dad.getByRole('textbox', { name: 'Recovery key' }).fill(key.replaceAll(/\s+/g, ' '));
+    await dad.getByRole('textbox', { name: 'Recovery key' }).fill(key);
     await press(dad, 'Link this device');
     await openFromList(dad, 'Maria Okafor');
     await waitForRows(dad, (rows) => rows.length === 2);
     assert.deepEqual(await readTexts(dad), ['Call me', 'Welcome back']);
     await dad.getByText(RESET).waitFor();
+  });
+
+  it('is warned before a password change on a browser that has not seen the key, and keeps the key by entering it', async () => {
+    await moveToLinkedBrowser();
+    await press(dad, 'Change password');
+    await check(dad, 'key-at-risk', 'This can make your recovery key stop working');
+    await dad.getByRole('textbox', { name: 'Recovery key' }).fill(key);
+    await press(dad, 'Keep this key');
+    await dad.getByText('Your recovery key keeps working').waitFor();
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    await dad.exposeFunction('waitForRelease', () => released);
+    // Holds the rotation at its first encryption.
+    await dad.evaluate(`{
+      const encrypt = crypto.subtle.encrypt.bind(crypto.subtle);
+      crypto.subtle.encrypt = (...args) => waitForRelease().then(() => encrypt(...args));
+    }`);
+    await changePassword();
+    await check(dad, 'changing-keys', 'Changing your encryption keys…');
+    await tryToLeave();
+    assert.equal(await dad.getByRole('button', { name: 'Done' }).count(), 0);
+    release();
+    await check(dad, 'key-kept', 'Your encryption keys have changed');
+    await press(dad, 'Done');
+    await clearAndRecover();
+  });
+
+  it('must save a new key after signing out every browser that has seen the old one', async () => {
+    await moveToLinkedBrowser();
+    await press(dad, 'Signed-in devices');
+    await dad.getByText('This device', { exact: true }).waitFor();
+    await press(dad, 'Sign out all other devices');
+    await check(dad, 'removal-ends-key', 'This can make your recovery key stop working');
+    await press(dad, 'Sign out anyway');
+    const sheet = dad.getByRole('dialog', { name: 'Recovery key' });
+    await sheet.getByText('Your recovery key no longer works').waitFor();
+    await tryToLeave();
+    await check(dad, 'key-ended', 'Your encryption keys have changed');
+    await sheet.getByRole('button', { name: 'Create a new recovery key' }).click();
+    key = await readKey(dad);
+    await tryToLeave();
+    await check(dad, 'new-key', 'This key is shown only once');
+    await dad.reload();
+    await check(dad, 'key-unsaved', 'You didn’t confirm that you saved your new recovery key');
+    await press(dad, 'I saved it');
+    await clearAndRecover();
   });
 });

@@ -36,7 +36,7 @@ export type Routes = {
   settings: undefined;
   profile: undefined;
   deleteAccount: undefined;
-  encryption: { step: 'unlock' | 'link' | 'recovery' } | undefined;
+  encryption: { step: 'unlock' | 'link' | 'recovery'; isRequired?: boolean } | undefined;
   /** A user's key in a group can differ from their key in the DM, which is the default. */
   safetyNumber: { userId: string; conversationId?: string };
   readers: { conversationId: string };

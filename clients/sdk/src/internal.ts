@@ -28,6 +28,7 @@ export * from './internal/encryption/unreadable-rows.ts';
 export * from './internal/encryption/unreadable-text.ts';
 export * from './internal/encryption/use-linking.ts';
 export * from './internal/encryption/use-pending-rotation.ts';
+export * from './internal/encryption/use-recovery-key.ts';
 export * from './internal/encryption/use-user-without-keys.ts';
 export * from './internal/encryption/users-at-risk.ts';
 export * from './internal/encryption/waiting-devices.ts';

@@ -7,21 +7,24 @@ import {
   listSessions,
   removeDevices,
   rotateKeys,
+  useIsOnline,
   useKeySituation,
   usePreferences,
+  useRecoveryOutlook,
 } from '@parley/sdk/internal';
 import { useClient, useMe } from '@parley/sdk/react';
-import { useIsFocused } from '@react-navigation/native';
+import { useIsFocused, usePreventRemove } from '@react-navigation/native';
 import { useCallback, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { useRoutes } from '../routes.ts';
 import { Button, IconButton, Label } from '../ui/controls.tsx';
 import { Row } from '../ui/rows.tsx';
-import { ErrorText } from '../ui/screen.tsx';
+import { ErrorText, Spinner } from '../ui/screen.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { formatShort } from '../ui/time.ts';
 import { showToast } from '../ui/toast.tsx';
 import { useRequest } from '../ui/use-request.ts';
+import { CodeForm } from './codes.tsx';
 import { useEndToEnd, useKeyAction } from './use-encryption.ts';
 
 export function Devices() {
@@ -40,6 +43,8 @@ export function Devices() {
   const { sessions = [], linked = [] } = value ?? {};
   const [chosen, setChosen] = useState<Session>();
   const { run, isBusy, error } = useKeyAction();
+  // The outcome may require a new recovery key.
+  usePreventRemove(useIsOnline() && isBusy, () => showToast(strings.changingKeys));
   if (preferences === undefined) return null;
 
   const rotate = async (removed: readonly string[]): Promise<void> => {
@@ -97,15 +102,46 @@ export function Devices() {
         >
           <Label color="muted">{strings.askRemoveDeviceMore}</Label>
           <RemovalWarning deviceId={chosen.deviceId} onLeave={() => setChosen(undefined)} />
-          <ErrorText text={error} />
-          <Button
-            label={strings.removeDevice}
-            kind="danger"
+          <RemoveButton
+            deviceId={chosen.deviceId}
+            error={error}
             isBusy={isBusy}
             onPress={() => run(() => remove(chosen))}
           />
         </Sheet>
       )}
+    </>
+  );
+}
+
+interface RemoveButtonProps {
+  readonly deviceId: string;
+  readonly error: string | undefined;
+  readonly isBusy: boolean;
+  readonly onPress: () => void;
+}
+
+/** First says what the removal does to the recovery key, and lets the user keep a key that is at risk. */
+function RemoveButton({ deviceId, error, isBusy, onPress }: RemoveButtonProps) {
+  const { status, confirm } = useRecoveryOutlook(useEndToEnd(), [deviceId]);
+  if (status === 'checking') return <Spinner />;
+  return (
+    <>
+      {status === 'kept' && <Label color="muted">{strings.recoveryKept}</Label>}
+      {status === 'at-risk' && (
+        <>
+          <ErrorText text={strings.recoveryAtRisk} />
+          <CodeForm
+            label={strings.recoveryKey}
+            note={strings.recoveryCodeHint}
+            submit={strings.keepRecoveryKey}
+            wrong={strings.wrongRecoveryCode}
+            onSubmit={confirm}
+          />
+        </>
+      )}
+      <ErrorText text={error} />
+      <Button label={strings.removeDevice} kind="danger" isBusy={isBusy} onPress={onPress} />
     </>
   );
 }
@@ -121,9 +157,7 @@ function RemovalWarning({ deviceId, onLeave }: { deviceId: string; onLeave: () =
   };
   return (
     <>
-      <ErrorText
-        text={risk === 'legacy-key' ? strings.recoveryLegacy : strings.removalLeavesThis}
-      />
+      <ErrorText text={strings.removalLeavesThis} />
       <Button label={strings.makeRecoveryCode} kind="primary" onPress={createKey} />
     </>
   );

@@ -34,19 +34,23 @@ export function EncryptionScreen({ navigation, route }: ScreenProps<'encryption'
   return (
     <Screen>
       <Header title={shown ? TITLES[shown] : strings.encryption} onBack={navigation.goBack} />
-      {isUnlocking || phase === 'starting' ? <Spinner /> : <Body step={shown} />}
+      {isUnlocking || phase === 'starting' ? (
+        <Spinner />
+      ) : (
+        <Body step={shown} isRequired={route.params?.isRequired === true} />
+      )}
     </Screen>
   );
 }
 
-function Body({ step }: { step: Step | undefined }) {
+function Body({ step, isRequired }: { step: Step | undefined; isRequired: boolean }) {
   const navigation = useRoutes();
   const { phase, hasRecovery, recoveryProblem } = useEncryption();
   if (phase === 'off')
     return <EmptyState title={strings.chatNotEncrypted} text={strings.plainByServer} />;
   if (phase === 'locked') return <Unlock />;
   if (step === 'link') return <LinkDevice onLinked={navigation.goBack} />;
-  if (step === 'recovery') return <RecoveryKey />;
+  if (step === 'recovery') return <RecoveryKey isRequired={isRequired} />;
   return (
     <ScrollView>
       {recoveryProblem === 'invalidated' && (

@@ -3,13 +3,16 @@ import type { Conversation } from '@parley/sdk';
 import {
   findWaitingDevices,
   isRecoveryReminderDue,
+  isRecoveryUnsaved,
+  setRecoveryUnsaved,
   usePendingRotation,
   usePolling,
   usePreferences,
+  useRecoveryLoss,
   useUnlockIfUnused,
   wouldStartPlaintext,
 } from '@parley/sdk/internal';
-import { useClient, useConnection, useInfo, useStore } from '@parley/sdk/react';
+import { useClient, useConnection, useInfo, useMe, useStore } from '@parley/sdk/react';
 import { useIsFocused } from '@react-navigation/native';
 import { type ReactNode, useCallback } from 'react';
 import { StyleSheet, View } from 'react-native';
@@ -37,6 +40,13 @@ export function AccountNotice() {
   const preferences = usePreferences();
   // The rotation also resumes after a reconnection.
   usePendingRotation(useSession().e2ee, useConnection().phase === 'live' ? preferences : undefined);
+  const { userId } = useMe();
+  const navigation = useRoutes();
+  const isFocused = useIsFocused();
+  useRecoveryLoss(useSession().e2ee, preferences, (isRequired) => {
+    // A loss that the user did not cause must not interrupt another screen.
+    if (isRequired || isFocused) navigation.push('encryption', { step: 'recovery', isRequired });
+  });
   if (phase === 'locked' && hasChats) return <Notice text={strings.unlockWhy} step="unlock" />;
   if (phase !== 'ready') return null;
   const onIgnore = (): void =>
@@ -49,6 +59,13 @@ export function AccountNotice() {
       )}
       {recoveryProblem === 'invalidated' && (
         <Notice text={`${strings.codeEnded} ${strings.codeEndedMore}`} step="recovery" />
+      )}
+      {hasRecovery && preferences && isRecoveryUnsaved(preferences, userId) && (
+        <Notice
+          text={strings.recoveryUnsaved}
+          step="recovery"
+          onDismiss={() => setRecoveryUnsaved(preferences, userId, false)}
+        />
       )}
       {!device && !recoveryProblem && !hasRecovery && hasChats && isDue && (
         <Notice text={strings.askRecovery} step="recovery" onDismiss={onIgnore} />

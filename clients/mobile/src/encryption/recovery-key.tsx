@@ -1,4 +1,5 @@
 /** Creates a recovery key and shows it once. */
+import { setRecoveryUnsaved, useIsOnline, usePreferences } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type NavigationAction, usePreventRemove } from '@react-navigation/native';
 import { useState } from 'react';
@@ -10,32 +11,47 @@ import { Button, Label } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { ErrorText, Form } from '../ui/screen.tsx';
 import { Confirm } from '../ui/sheet.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { CopyButton, GroupedCode } from './codes.tsx';
 import { useEncryption, useEndToEnd, useKeyAction } from './use-encryption.ts';
 
-export function RecoveryKey() {
+/** `isRequired` keeps the user here until they have replaced a key that their own action invalidated. */
+export function RecoveryKey({ isRequired }: { isRequired: boolean }) {
   const endToEnd = useEndToEnd();
   const navigation = useRoutes();
-  const { hasRecovery } = useEncryption();
-  const owner = strings.recoveryOf(useMe().username ?? '', new URL(useSession().url).host);
+  const { hasRecovery, recoveryProblem } = useEncryption();
+  const { userId, username = '' } = useMe();
+  const preferences = usePreferences();
+  const owner = strings.recoveryOf(username, new URL(useSession().url).host);
   const [code, setCode] = useState<string>();
   const [leaving, setLeaving] = useState<NavigationAction>();
   const create = useKeyAction();
   const share = useAction();
+  const isInvalid = recoveryProblem === 'invalidated';
+  const mustCreate = useIsOnline() && isRequired && isInvalid && create.error === undefined;
   // The previous key stops working at once, and the new key is never shown again.
-  usePreventRemove(create.isBusy || code !== undefined, ({ data }) => setLeaving(data.action));
+  usePreventRemove(mustCreate || create.isBusy || code !== undefined, ({ data }) =>
+    mustCreate && code === undefined ? showToast(strings.codeEndedMore) : setLeaving(data.action),
+  );
+  const setUnsaved = (isUnsaved: boolean): void =>
+    preferences && setRecoveryUnsaved(preferences, userId, isUnsaved);
+  const createKey = async (): Promise<void> => {
+    setCode(await endToEnd.newRecoveryCode());
+    setUnsaved(true);
+  };
   const message = [owner, code, strings.recoveryUse].join('\n\n');
   return (
     <Form>
       {code === undefined ? (
         <>
+          {isInvalid && <ErrorText text={strings.codeEnded} />}
           <Label>{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</Label>
           <ErrorText text={create.error} />
           <Button
             label={hasRecovery ? strings.makeNewCode : strings.makeRecoveryCode}
             kind="primary"
             isBusy={create.isBusy}
-            onPress={() => create.run(() => endToEnd.newRecoveryCode().then(setCode))}
+            onPress={() => create.run(createKey)}
           />
         </>
       ) : (
@@ -57,7 +73,10 @@ export function RecoveryKey() {
           text={code ? strings.askKeySavedMore : strings.askLeaveKeyMore}
           label={code ? strings.keySaved : strings.continue}
           kind={code ? 'primary' : 'danger'}
-          onConfirm={() => navigation.dispatch(leaving)}
+          onConfirm={() => {
+            if (code) setUnsaved(false);
+            navigation.dispatch(leaving);
+          }}
           onClose={() => setLeaving(undefined)}
         />
       )}

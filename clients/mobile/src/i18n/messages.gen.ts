@@ -454,6 +454,11 @@ export type Messages = {
   changingKeys: string;
   keysChanged: string;
   keysNotChanged: string;
+  recoveryAtRisk: string;
+  keepRecoveryKey: string;
+  recoveryKept: string;
+  recoveryUnsaved: string;
+  keySaved: string;
   codeEnded: string;
   codeEndedMore: string;
   recoveryLegacy: string;
@@ -706,7 +711,6 @@ export type Messages = {
   askLeaveKey: string;
   askKeySavedMore: string;
   askLeaveKeyMore: string;
-  keySaved: string;
   notSafetyCode: (name: string) => string;
   safetyMismatch: (name: string) => string;
   safetyMatch: string;

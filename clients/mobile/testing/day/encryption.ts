@@ -357,22 +357,28 @@ step(
   },
 );
 
-step('removes devices, and reports the invalidated recovery key until it is replaced', async () => {
+step('warns before a removal that ends the recovery key, and then requires a new key', async () => {
   await openEncryption();
+  let warnings = 0;
   for (let phones = 3; phones > 0; phones--) {
     await until(() => findAll(/^Remove Parley for/).length === phones);
     await tap(/^Remove Parley for/);
+    await see('Remove device');
+    const isAtRisk = findAll(/This can make your recovery key stop working/).length > 0;
     await tap('Remove device');
+    if (!isAtRisk) continue;
+    await see({ role: 'heading', name: 'Recovery key' });
+    await back();
+    await createRecoveryKey('Create a recovery key');
+    warnings++;
   }
+  assert.equal(warnings, 1);
   await see('Remove A browser');
   await gone(/^Remove Parley for/);
-  await see(/Your recovery key no longer works/);
-  await phone.restart();
-  await see(/Your recovery key no longer works/);
-  await tap('Create a key');
-  await createRecoveryKey('Create a recovery key');
-  await see(CHATS);
   await gone(/Your recovery key no longer works/);
+  await tap('Remove A browser');
+  await see(/Your recovery key keeps working/);
+  await tap('Cancel');
 });
 
 step('keeps the keys and messages when the native cryptography fails its self-test', async () => {

@@ -9,6 +9,8 @@ interface InlineConfirmProps {
   readonly no?: string;
   /** Set this if the action is not destructive, so that its button is not shown in red. */
   readonly isHarmless?: boolean;
+  /** Disables the confirming button. */
+  readonly isDisabled?: boolean;
   readonly onConfirm: () => void;
   readonly onCancel: () => void;
   /** A safer alternative, shown above the buttons. */
@@ -23,7 +25,7 @@ export function InlineConfirm(props: InlineConfirmProps): ReactNode {
       <p id={id}>
         <b>{question}</b>
       </p>
-      <p>{follows}</p>
+      {follows !== '' && <p>{follows}</p>}
       {props.children}
       <div className="picked-actions">
         <button type="button" className="button" autoFocus onClick={onCancel}>
@@ -32,6 +34,7 @@ export function InlineConfirm(props: InlineConfirmProps): ReactNode {
         <button
           type="button"
           className={props.isHarmless === true ? 'button primary' : 'button danger'}
+          disabled={props.isDisabled}
           onClick={onConfirm}
         >
           {yes}

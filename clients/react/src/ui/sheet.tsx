@@ -2,7 +2,7 @@
 import { type ReactNode, useId, useLayoutEffect, useRef } from 'react';
 import { Icon } from './icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useBack } from './use-back.ts';
+import { useBack, useBlockedBack } from './use-back.ts';
 
 interface SheetProps {
   readonly title: string;
@@ -10,6 +10,8 @@ interface SheetProps {
   /** Whether the sheet fills the screen on phones. */
   readonly fullScreen?: boolean;
   readonly close: () => void;
+  /** While this is true, the user cannot leave the sheet. */
+  readonly isRequired?: boolean;
   /** Returns from a subpage to the sheet's first page. */
   readonly back?: () => void;
   readonly children: ReactNode;
@@ -23,6 +25,8 @@ export function Sheet(props: SheetProps): ReactNode {
   const isEscapeDown = useRef(false);
   useBack(props.close);
   useBack(props.back);
+  const { isRequired = false } = props;
+  useBlockedBack(isRequired);
   // Use a layout effect, because its cleanup runs while the dialog is still in the DOM, which allows the browser to
   // restore focus.
   useLayoutEffect(() => {
@@ -38,18 +42,23 @@ export function Sheet(props: SheetProps): ReactNode {
       className={props.side === true ? 'sheet-side' : 'card'}
       aria-labelledby={title}
       data-full-screen={props.fullScreen}
+      onClose={({ target, currentTarget: node }) => {
+        // A browser ignores `preventDefault` on a repeated Esc.
+        if (isRequired && target === node && node.isConnected && !node.open) node.showModal();
+      }}
       onKeyDown={(e) => (isEscapeDown.current = e.key === 'Escape')}
       onCancel={(e) => {
         // React also bubbles this event up to any enclosing sheet, so ignore events from nested sheets.
         if (e.target !== e.currentTarget) return;
         e.preventDefault();
+        if (isRequired) return;
         // Android's Back button cancels a modal dialog instead of navigating.
         const isBack = e.cancelable && !isEscapeDown.current && /Android/.test(navigator.userAgent);
         if (isBack && props.back !== undefined) props.back();
         else props.close();
       }}
       onClick={(e) => {
-        if (e.target === e.currentTarget) props.close();
+        if (e.target === e.currentTarget && !isRequired) props.close();
       }}
     >
       <div className="sheet-head">
@@ -58,6 +67,7 @@ export function Sheet(props: SheetProps): ReactNode {
             type="button"
             className="icon-button"
             aria-label={strings.back}
+            disabled={isRequired}
             onClick={props.back}
           >
             <Icon name="back" />
@@ -68,6 +78,7 @@ export function Sheet(props: SheetProps): ReactNode {
           type="button"
           className="icon-button"
           aria-label={strings.close}
+          disabled={isRequired}
           onClick={props.close}
         >
           <Icon name="close" />

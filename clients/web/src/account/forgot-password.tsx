@@ -69,7 +69,7 @@ export function NewPassword({
   return (
     <AuthForm
       title={strings.chooseNewPassword}
-      text={strings.newPasswordNote}
+      text={`${strings.newPasswordNote} ${strings.resetMayEndKey}`}
       act={strings.setPassword}
       onBack={onBack}
       submit={(form) =>

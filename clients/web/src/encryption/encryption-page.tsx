@@ -5,11 +5,11 @@
 import { type ReactNode, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { LinkDevice } from './approve-device.tsx';
-import { NewRecoveryCode } from './recovery-code.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryptionCode } from './use-encryption-code.ts';
 import { useUnlockIfUnused } from './use-unused-keys.ts';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
+import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
 
 export function EncryptionPage(): ReactNode {
   const { phase } = useEncryption();
@@ -27,26 +27,20 @@ export function EncryptionPage(): ReactNode {
 
 function RecoverySection(): ReactNode {
   const { hasRecovery, recoveryProblem } = useEncryption();
-  const [isMade, setMade] = useState(false);
+  const show = useEncryptionSheet();
   return (
     <section className="section" aria-labelledby="recovery-title">
       <h3 id="recovery-title">{strings.recoveryKey}</h3>
-      {isMade ? (
-        <NewRecoveryCode />
-      ) : (
-        <>
-          {recoveryProblem === 'invalidated' && <p className="error">{strings.codeEnded}</p>}
-          <p className="note">{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</p>
-          {recoveryProblem === 'legacy' && <p className="note">{strings.recoveryLegacy}</p>}
-          <button
-            type="button"
-            className={hasRecovery ? 'button' : 'button primary'}
-            onClick={() => setMade(true)}
-          >
-            {hasRecovery ? strings.makeNewCode : strings.makeRecoveryCode}
-          </button>
-        </>
-      )}
+      {recoveryProblem === 'invalidated' && <p className="error">{strings.codeEnded}</p>}
+      <p className="note">{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</p>
+      {recoveryProblem === 'legacy' && <p className="note">{strings.recoveryLegacy}</p>}
+      <button
+        type="button"
+        className={hasRecovery ? 'button' : 'button primary'}
+        onClick={() => show('recovery')}
+      >
+        {hasRecovery ? strings.makeNewCode : strings.makeRecoveryCode}
+      </button>
     </section>
   );
 }

@@ -2,14 +2,15 @@
  * The encryption sheets, which can be opened from several parts of the page. If this device is locked and the user has
  * encrypted chats, the unlock sheet opens automatically until the user dismisses it.
  */
-import { usePendingRotation } from '@parley/sdk/internal';
-import { useClient, useStore } from '@parley/sdk/react';
+import { isRecoveryUnsaved, usePendingRotation, useRecoveryLoss } from '@parley/sdk/internal';
+import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { lazyScreen } from '@parley/react/internal/ui/lazy-screen.tsx';
 import { useRoute } from '../navigation/route.ts';
 import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { takeDeviceLink } from './link-url.ts';
+import type { RecoveryCause } from './recovery-code.tsx';
 import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
 import {
   EncryptionContext,
@@ -33,6 +34,7 @@ export function EncryptionSheets({ children }: { children: ReactNode }): ReactNo
   useUnlockSheet(setOpen);
   useDeviceLink(setOpen);
   usePendingRotation(useContext(EncryptionContext), localStorage);
+  const [cause, setCause] = useRecoveryCause(open === 'recovery');
   const close = (): void => setOpen(undefined);
   return (
     <ShowSheetContext value={setOpen}>
@@ -46,6 +48,7 @@ export function EncryptionSheets({ children }: { children: ReactNode }): ReactNo
         />
       )}
       {open === 'recovery' && <RecoverySheet onClose={close} />}
+      {cause !== undefined && <RecoverySheet cause={cause} onClose={() => setCause(undefined)} />}
       {typeof open === 'object' && <DetailSheet sheet={open} onClose={close} />}
     </ShowSheetContext>
   );
@@ -61,6 +64,25 @@ function DetailSheet({
   if ('safetyOf' in sheet) return <SafetySheet userId={sheet.safetyOf} onClose={onClose} />;
   if ('approve' in sheet) return <ApproveSheet device={sheet.approve} onClose={onClose} />;
   return <UnlockSheet scanned={sheet.linkWith} onClose={onClose} />;
+}
+
+/** Asks for a new recovery key when the key stops working, or if the page was closed while it displayed one. */
+function useRecoveryCause(
+  isCreating: boolean,
+): [RecoveryCause | undefined, (cause: undefined) => void] {
+  const { userId } = useMe();
+  const { phase, hasRecovery } = useEncryption();
+  const [cause, setCause] = useState<RecoveryCause | undefined>(() =>
+    isRecoveryUnsaved(localStorage, userId) ? 'unsaved' : undefined,
+  );
+  useRecoveryLoss(useContext(EncryptionContext), localStorage, (isOwnAction) => {
+    if (!isCreating) setCause(isOwnAction ? 'replace' : 'lost');
+  });
+  const isDue = cause !== 'unsaved' || (phase === 'ready' && hasRecovery);
+  useEffect(() => {
+    if (isCreating) setCause(undefined);
+  }, [isCreating]);
+  return [isDue ? cause : undefined, setCause];
 }
 
 /** Opens the sheet for a scanned QR code as soon as we know whether this device has the keys. */

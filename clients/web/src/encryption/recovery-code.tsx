@@ -2,7 +2,7 @@
  * Creates a recovery key and shows it only once. The key lets the user restore their encrypted messages if they lose
  * all of their devices.
  */
-import { splitIntoGroups } from '@parley/sdk/internal';
+import { setRecoveryUnsaved, splitIntoGroups, useIsOnline } from '@parley/sdk/internal';
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useEffectEvent } from '@parley/react/internal/ui/use-effect-event.ts';
@@ -16,38 +16,95 @@ import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/us
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
-export function RecoverySheet({ onClose }: { onClose: () => void }): ReactNode {
-  const { phase } = useEncryption();
+/** Why the sheet opened by itself. `replace` follows the user's own action, which must end with a new key. */
+export type RecoveryCause = 'lost' | 'replace' | 'unsaved';
+
+interface RecoverySheetProps {
+  /** Without a cause, the sheet creates a key at once, which invalidates any previous key. */
+  readonly cause?: RecoveryCause | undefined;
+  readonly onClose: () => void;
+}
+
+export function RecoverySheet({ cause, onClose }: RecoverySheetProps): ReactNode {
+  const endToEnd = useEndToEnd();
+  const { userId } = useMe();
+  const { phase, hasRecovery } = useEncryption();
+  const isOnline = useIsOnline();
+  const [isStarted, setStarted] = useState(cause === undefined);
+  const [code, setCode] = useState('');
+  const { run, error } = useAction();
+  // Another device may have reset the keys in the meantime, in which case this device must be linked first.
+  const isLocked = phase === 'locked';
+  const create = useEffectEvent(() =>
+    run(async () => {
+      setCode(await endToEnd.newRecoveryCode());
+      setRecoveryUnsaved(localStorage, userId, true);
+    }),
+  );
+  useEffect(() => {
+    if (isStarted && !isLocked) create();
+  }, [isStarted, isLocked, create]);
+  // Another tab or device has created the new key.
+  const isObsolete = !isStarted && cause !== 'unsaved' && hasRecovery;
+  const close = useEffectEvent(onClose);
+  useEffect(() => {
+    if (isObsolete) close();
+  }, [isObsolete, close]);
+  const confirmSaved = (): void => {
+    setRecoveryUnsaved(localStorage, userId, false);
+    onClose();
+  };
+  const isShown = code !== '' && !isLocked && error === undefined;
+  const canCreate = isOnline && !isLocked && error === undefined;
   return (
     <Sheet
       title={strings.recoveryKey}
       close={onClose}
+      isRequired={isShown || (canCreate && (isStarted || cause === 'replace'))}
       foot={
-        <button type="button" className="button primary" onClick={onClose}>
-          {strings.done}
-        </button>
+        isShown || (cause === 'unsaved' && !isStarted) ? (
+          <button
+            type="button"
+            className={isShown ? 'button primary' : 'button'}
+            onClick={confirmSaved}
+          >
+            {strings.keySaved}
+          </button>
+        ) : undefined
       }
     >
-      {/* Another device may have reset the keys in the meantime, in which case this device must be linked first. */}
-      <div className="sheet-body">{phase === 'locked' ? <Unlock /> : <NewRecoveryCode />}</div>
+      <div className="sheet-body" data-focus tabIndex={-1}>
+        {renderBody()}
+      </div>
     </Sheet>
   );
+
+  function renderBody(): ReactNode {
+    if (isLocked) return <Unlock />;
+    if (error !== undefined) return <ErrorMessage text={error} onRetry={create} />;
+    if (!isStarted) return <Explanation cause={cause} onCreate={() => setStarted(true)} />;
+    return (
+      <div className="section" aria-busy={code === ''}>
+        <p>{strings.recoveryOnce}</p>
+        <PrintableCode code={code} />
+        <SaveActions code={code} />
+      </div>
+    );
+  }
 }
 
-/** Creates a code on mount, which invalidates any previous code. */
-export function NewRecoveryCode(): ReactNode {
-  const endToEnd = useEndToEnd();
-  const [code, setCode] = useState('');
-  const { run, error } = useAction();
-  const create = useEffectEvent(() => run(() => endToEnd.newRecoveryCode().then(setCode)));
-  useEffect(create, [create, endToEnd]);
-  if (error !== undefined) return <ErrorMessage text={error} onRetry={create} />;
+function Explanation(props: { cause: RecoveryCause | undefined; onCreate: () => void }): ReactNode {
   return (
-    <div className="section" aria-busy={code === ''}>
-      <p>{strings.recoveryOnce}</p>
-      <PrintableCode code={code} />
-      <SaveActions code={code} />
-    </div>
+    <>
+      <p>
+        {props.cause === 'unsaved'
+          ? strings.recoveryUnsaved
+          : `${strings.codeEnded} ${strings.codeEndedMore}`}
+      </p>
+      <button type="button" className="button primary" onClick={props.onCreate}>
+        {strings.makeNewCode}
+      </button>
+    </>
   );
 }
 

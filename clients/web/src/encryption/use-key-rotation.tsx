@@ -1,8 +1,8 @@
 /** Rotates the keys automatically after a device is signed out, and reports the outcome. */
 import { useMe } from '@parley/sdk/react';
-import { type ReactNode, useContext, useState } from 'react';
+import { type ReactNode, useContext, useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { type RemovedDevices, rotateKeys } from '@parley/sdk/internal';
+import { type RemovedDevices, rotateKeys, useIsOnline } from '@parley/sdk/internal';
 import {
   EncryptionContext,
   useEncryption,
@@ -16,11 +16,10 @@ interface Rotation {
   readonly wasReady: boolean;
 }
 
-export function useKeyRotation(): [
-  said: ReactNode,
-  change: (removed: RemovedDevices) => void,
-  isCodeMissing: boolean,
-] {
+/** `onBusy` reports whether the user must wait, because the outcome may require a new recovery key. */
+export function useKeyRotation(
+  onBusy: (isBusy: boolean) => void,
+): [status: ReactNode, change: (removed: RemovedDevices) => void, mustWait: boolean] {
   const endToEnd = useContext(EncryptionContext);
   const { userId } = useMe();
   const { hasRecovery, recoveryProblem, phase } = useEncryption();
@@ -35,11 +34,14 @@ export function useKeyRotation(): [
     // This fails on a locked device, but records the removed devices and leaves the rotation pending.
     run(() => rotateKeys(endToEnd, localStorage, userId, removed), removed);
   };
-  const isCodeMissing =
-    rotation?.wasReady === true && !isBusy && !error && recoveryProblem === 'invalidated';
   // Do not report the rotation to a user who has never used encryption.
   const isRelevant = hasChats || hasRecovery || recoveryProblem !== undefined;
-  return [rotation && isRelevant ? renderStatus(rotation) : null, change, isCodeMissing];
+  const mustWait = useIsOnline() && isBusy && isRelevant;
+  useEffect(() => {
+    onBusy(mustWait);
+    return () => onBusy(false);
+  }, [mustWait, onBusy]);
+  return [rotation && isRelevant ? renderStatus(rotation) : null, change, mustWait];
 
   function renderStatus({ removed, wasReady }: Rotation): ReactNode {
     // This device may have only just discovered that it is missing the account's keys.
@@ -62,17 +64,14 @@ export function useKeyRotation(): [
       <>
         <p className="note" role="status">
           {isBusy ? strings.changingKeys : done}
-          {isCodeMissing && ` ${strings.codeEnded}`}
         </p>
-        {isCodeMissing && (
-          <button
-            type="button"
-            className="button primary"
-            autoFocus
-            onClick={() => show('recovery')}
-          >
-            {strings.makeNewCode}
-          </button>
+        {!isBusy && hasRecovery && (
+          <>
+            <p className="note">{strings.recoveryKept}</p>
+            <button type="button" className="button" onClick={() => show('recovery')}>
+              {strings.makeNewCode}
+            </button>
+          </>
         )}
       </>
     );

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 837;
+export const MESSAGE_COUNT = 843;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -184,6 +184,11 @@ export type Messages = {
   changingKeys: string;
   keysChanged: string;
   keysNotChanged: string;
+  recoveryAtRisk: string;
+  keepRecoveryKey: string;
+  recoveryKept: string;
+  recoveryUnsaved: string;
+  keySaved: string;
   codeEnded: string;
   codeEndedMore: string;
   recoveryLegacy: string;
@@ -791,6 +796,7 @@ export type Messages = {
   newPassword: string;
   newPasswordNote: string;
   changePassword: string;
+  resetMayEndKey: string;
   passwordChanged: string;
   signOutDevice: (name: string) => string;
   signOutOthers: string;

@@ -11,7 +11,11 @@ import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
-import { describeRemovalRisk, ProtectHistoryButton } from '../encryption/removal-warning.tsx';
+import {
+  describeRemovalRisk,
+  ProtectHistoryButton,
+  RecoveryWarning,
+} from '../encryption/removal-warning.tsx';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { strings } from '../i18n/strings.ts';
 import {
@@ -21,14 +25,15 @@ import {
   removeDevices,
   revokeSessions,
   useKeySituation,
+  useRecoveryOutlook,
 } from '@parley/sdk/internal';
 
-export function Sessions(): ReactNode {
+export function Sessions({ onBusy }: { onBusy: (isBusy: boolean) => void }): ReactNode {
   const client = useClient();
   const { phase } = useEncryption();
   const hasKeys = phase !== 'off';
   const endToEnd = useContext(EncryptionContext);
-  const [keyStatus, changeKeys] = useKeyRotation();
+  const [keyStatus, changeKeys] = useKeyRotation(onBusy);
   const load = useCallback(
     () => listSessions(client.devices, hasKeys ? endToEnd : undefined),
     [client, endToEnd, hasKeys],
@@ -54,7 +59,7 @@ export function Sessions(): ReactNode {
       keys,
     );
   const request = (ended: readonly Session[]): void =>
-    assess(ended) === 'none' ? end(ended) : setChosen(ended);
+    assess(ended) === 'none' && !keys.state.hasRecovery ? end(ended) : setChosen(ended);
   const others = (sessions ?? []).filter((session) => session.current !== true);
   return (
     <>
@@ -72,7 +77,7 @@ export function Sessions(): ReactNode {
       {others.some(({ sessionId }) => sessionId === '') && (
         <p className="note">{strings.signedOutWithKeysNote}</p>
       )}
-      {keyStatus}
+      {chosen === undefined && keyStatus}
       {chosen !== undefined && (
         <ConfirmRemoval
           key={chosen.map(({ deviceId }) => deviceId).join()}
@@ -104,14 +109,20 @@ interface ConfirmRemovalProps {
 
 function ConfirmRemoval({ ended, risk, ...answers }: ConfirmRemovalProps): ReactNode {
   const [only] = ended.length === 1 ? ended : [];
+  const outlook = useRecoveryOutlook(
+    useContext(EncryptionContext),
+    ended.map(({ deviceId }) => deviceId),
+  );
   const isSafe = risk === 'none';
   return (
     <InlineConfirm
       question={only ? strings.signOutDevice(getDeviceName(only)) : strings.signOutOthers}
       follows={isSafe ? '' : describeRemovalRisk(risk)}
-      yes={isSafe ? strings.signOut : strings.signOutAnyway}
+      yes={isSafe && outlook.status !== 'at-risk' ? strings.signOut : strings.signOutAnyway}
+      isDisabled={outlook.status === 'checking'}
       {...answers}
     >
+      <RecoveryWarning {...outlook} />
       {!isSafe && <ProtectHistoryButton risk={risk} />}
     </InlineConfirm>
   );

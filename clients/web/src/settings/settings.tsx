@@ -55,6 +55,7 @@ type Page = 'main' | (typeof PAGES)[number];
 export function Settings(props: SettingsProps): ReactNode {
   const body = useRef<HTMLDivElement>(null);
   const [page, setPage] = useState<Page>('main');
+  const [isBusy, onBusy] = useState(false);
   useRetainFocus(body);
   const { kind } = useMe();
   const isGuest = kind === 'guest';
@@ -71,10 +72,11 @@ export function Settings(props: SettingsProps): ReactNode {
       title={page === 'main' ? strings.settings : strings.settingsPages[page]}
       fullScreen
       close={props.close}
+      isRequired={isBusy}
       {...(page === 'main' ? {} : { back: onBack })}
     >
       <div className="sheet-body" ref={body} tabIndex={-1}>
-        <PageBody {...{ ...props, page, onBack, own, onSignInChange }} />
+        <PageBody {...{ ...props, page, onBack, onBusy, own, onSignInChange }} />
         {page === 'emoji' && <EmojiPage isAdmin={isOperator} />}
         {page === 'main' && (
           <>
@@ -119,12 +121,14 @@ export function Settings(props: SettingsProps): ReactNode {
 interface PageBodyProps extends Pick<SettingsProps, 'auth' | 'signOut'> {
   readonly page: Page;
   readonly onBack: () => void;
+  readonly onBusy: (isBusy: boolean) => void;
   readonly own: AccountSignIn | undefined;
   readonly onSignInChange: () => void;
 }
 
 /** The content of a settings subpage. */
-function PageBody({ auth, signOut, page, onBack, own, onSignInChange }: PageBodyProps): ReactNode {
+function PageBody(props: PageBodyProps): ReactNode {
+  const { auth, signOut, page, onBack, onBusy, own, onSignInChange } = props;
   const isChanged = (): void => {
     onSignInChange();
     onBack();
@@ -147,13 +151,13 @@ function PageBody({ auth, signOut, page, onBack, own, onSignInChange }: PageBody
     case 'encryption':
       return <EncryptionPage />;
     case 'password':
-      return <Password auth={auth} onDone={onBack} />;
+      return <Password auth={auth} onDone={onBack} onBusy={onBusy} />;
     case 'factors':
       return own && <TwoFactorPage auth={auth} own={own} onChange={onSignInChange} />;
     case 'email':
       return own && <EmailPage auth={auth} own={own} onChange={isChanged} />;
     case 'sessions':
-      return <Sessions />;
+      return <Sessions onBusy={onBusy} />;
     case 'deletion':
       return <DeleteAccount auth={auth} signOut={signOut} />;
   }

@@ -36,12 +36,6 @@ describe('the risk to the history without a recovery key', () => {
 describe('the risk to the history with a legacy recovery key', () => {
   const state = { phase: 'ready', hasRecovery: true, recoveryProblem: 'legacy' } as const;
 
-  it('is reported before any key rotation, even if no linked device is removed', () => {
-    for (const devices of [[PHONE], []])
-      for (const action of ['others', ['phone']] as const)
-        assert.equal(assessHistoryRisk(action, { state, hasChats: true, devices }), 'legacy-key');
-  });
-
   it('is unchanged at sign-out, which keeps the key valid', () => {
     assert.equal(
       assessHistoryRisk('sign-out', { state, hasChats: true, devices: [] }),

@@ -14,8 +14,6 @@ export type HistoryRisk =
   | 'needs-device'
   /** This device may become the only one with the keys. */
   | 'only-here'
-  /** The action rotates the keys, which invalidates a recovery key from version 0.5.0 or earlier. */
-  | 'legacy-key'
   /** This device is locked, but may still show messages from before another device reset the keys. */
   | 'local-copy'
   /** Nothing is known to restore the history. */
@@ -30,7 +28,7 @@ export interface KeySituation {
 
 export function assessHistoryRisk(
   action: KeyDeletion,
-  { state: { phase, hasRecovery, recoveryProblem }, hasChats, devices }: KeySituation,
+  { state: { phase, hasRecovery }, hasChats, devices }: KeySituation,
 ): HistoryRisk {
   if (!hasChats || phase === 'off') return 'none';
   if (action === 'sign-out') {
@@ -38,7 +36,6 @@ export function assessHistoryRisk(
     if (hasRecovery) return 'needs-key';
     return devices?.some(({ isSignedIn }) => isSignedIn) ? 'needs-device' : 'lost';
   }
-  if (recoveryProblem === 'legacy') return 'legacy-key';
   // A device that is signed out from here keeps its keys until a linked device rotates them.
   const affectsKeys =
     devices?.some(({ deviceId }) => action === 'others' || action.includes(deviceId)) ?? true;
