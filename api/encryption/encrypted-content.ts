@@ -2,10 +2,9 @@
  * Validation rules for end-to-end encrypted content. Only the format can be checked here. The log decides whether the
  * content is allowed in the target conversation.
  */
-import { EMPTY } from '../../core/bytes.ts';
 import { SEND_FLAG } from '../../core/commands/command.ts';
 import { BODY_KIND } from '../../core/commands/row.ts';
-import { toBroadcastFlag, type ContentFacts } from '../validation/content-facts.ts';
+import { toBroadcastFlag, toMentionBytes, type ContentFacts } from '../validation/content-facts.ts';
 import { CONTENT_RULES } from '../validation/content-rules.ts';
 import type { Content } from '../methods/contract.ts';
 import { checkFields } from '../validation/field-rule.ts';
@@ -22,20 +21,37 @@ export function checkEncryptedContent(sealed: Sealed): ContentFacts {
   if (isCommit) checkCommit(sealed);
   else if (sealed.welcome.length > 0 || sealed.previous > 0)
     throw badField(`${FIELD}.kind`, 'must be commit if welcome or previous is set');
+  if (listsMentions(sealed) && !sealed.countable)
+    throw badField(`${FIELD}.countable`, 'must be true if mentionUserIds or mentionAll is set');
   const { mediaIds, threadRoot } = sealed;
   return {
     bodyKind: BODY_KIND.sealed,
     flags:
       (sealed.countable ? SEND_FLAG.countable : 0) |
+      (sealed.mentionAll ? SEND_FLAG.mentionAll : 0) |
       (isCommit ? SEND_FLAG.mlsCommit : 0) |
       (threadRoot > 0 && !sealed.countable ? SEND_FLAG.silent : 0) |
       toBroadcastFlag(sealed, FIELD),
     threadRoot,
     target: sealed.mlsEpoch,
-    mentions: EMPTY,
+    mentions: toMentionBytes(new Set(sealed.mentionUserIds)),
     expireAfterS: Math.ceil(sealed.expireAfterMs / 1000),
     ...(mediaIds.length > 0 ? { mediaIds } : {}),
   };
+}
+
+/**
+ * A row stores its mentions in its header. They must stay out of its body, because servers up to 0.7.0 cannot read a
+ * body with unknown fields.
+ */
+export function omitListedMentions(content: Content): Content {
+  const { sealed } = content;
+  if (sealed === undefined || !listsMentions(sealed)) return content;
+  return { ...content, sealed: { ...sealed, mentionUserIds: [], mentionAll: false } };
+}
+
+function listsMentions({ mentionUserIds, mentionAll }: Sealed): boolean {
+  return mentionAll || mentionUserIds.length > 0;
 }
 
 /** Commits are not messages, so they are not countable, do not expire and do not reference files. */

@@ -16,7 +16,7 @@ import * as limits from '../validation/limits.ts';
 import { checkPoll } from './poll.ts';
 import { checkAttachment, checkLink, checkLinkPreview } from './reference-rules.ts';
 import { badField, uneditableField } from '../validation/field-errors.ts';
-import { toBroadcastFlag, type ContentFacts } from '../validation/content-facts.ts';
+import { toBroadcastFlag, toMentionBytes, type ContentFacts } from '../validation/content-facts.ts';
 import type { Content } from '../methods/contract.ts';
 import { checkEncryptedContent } from '../encryption/encrypted-content.ts';
 import { splitsSurrogatePair } from '../validation/text-rules.ts';
@@ -175,13 +175,7 @@ function checkBody(text: Text, field: string): Mentions {
   }
   if (users.size > limits.MENTIONS_MAX)
     throw badField(`${field}.entities`, `must not mention more than ${limits.MENTIONS_MAX} users`);
-  const raw = new Uint8Array(users.size * 16);
-  let at = 0;
-  for (const user of users) {
-    raw.set(decodeId('usr', user) ?? EMPTY, at);
-    at += 16;
-  }
-  return { users: raw, all, hasGroups: groups > 0 };
+  return { users: toMentionBytes(users), all, hasGroups: groups > 0 };
 }
 
 function checkEntity(entity: Entity, body: string, field: string): void {

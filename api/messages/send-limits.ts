@@ -164,7 +164,9 @@ function* listAddedMentions(
   };
 }
 
-function listMentions(content: Pick<Content, 'message' | 'edit'> | undefined): Mentions {
+function listMentions(content: Pick<Content, 'message' | 'edit' | 'sealed'> | undefined): Mentions {
+  if (content?.sealed !== undefined)
+    return { all: content.sealed.mentionAll, named: content.sealed.mentionUserIds, grouped: [] };
   const entities = (content?.message ?? content?.edit?.message)?.text?.entities ?? [];
   const mentions = { all: false, named: [] as string[], grouped: [] as string[] };
   for (const { type, userId, userIds } of entities) {

@@ -27,7 +27,7 @@ import { findContentVeto } from '../methods/features.ts';
 import { getPollTarget } from './poll.ts';
 import { canonicalizeReaction } from './reaction-forms.ts';
 import { badField, tooLarge } from '../validation/field-errors.ts';
-import type { Sealed } from '../encryption/encrypted-content.ts';
+import { omitListedMentions, type Sealed } from '../encryption/encrypted-content.ts';
 import { omitUsers } from './blocked-mentions.ts';
 import { removeForwardAuthor } from './forward-author.ts';
 import { KEEPS_GROUP_MENTIONS, setGroupMentions } from './group-mentions.ts';
@@ -93,7 +93,8 @@ export function prepareSend(
   const content = request.body === undefined ? undefined : normalizeContent(request.body);
   // Re-encode the decoded content, so that the same content always produces the same bytes, regardless of the format
   // (JSON or protobuf) or library that the client used. Retries are detected by hashing these bytes.
-  const body = content === undefined ? undefined : context.encodeContent(content);
+  const body =
+    content === undefined ? undefined : context.encodeContent(omitListedMentions(content));
   if (body !== undefined && body.length > CONTENT_BYTES_MAX) checkSize(body, content);
   const facts = checkContent(content);
   if (content !== undefined) authorizeContent(content, caller);
@@ -146,7 +147,8 @@ export function prepareSend(
     pollTarget: getPollTarget(canonical ?? content),
     command: (veto = off, changed = canonical ?? unresolved, targetShape = 0, blockers = []) => {
       const finalFacts = changed === undefined ? facts : checkContent(changed);
-      const written = changed === undefined ? bytes : context.encodeContent(changed);
+      const written =
+        changed === undefined ? bytes : context.encodeContent(omitListedMentions(changed));
       const isVeto = veto !== undefined;
       const command = encodeSend({
         timeMs: 0,

@@ -1,5 +1,7 @@
+import { EMPTY } from '../../core/bytes.ts';
 import { SEND_FLAG } from '../../core/commands/command.ts';
 import type { BodyKind } from '../../core/commands/row.ts';
+import { decodeId, ID_BYTES } from '../../core/ids.ts';
 import { badField } from './field-errors.ts';
 
 /** The metadata that the store needs about a send's content. */
@@ -29,4 +31,12 @@ export function toBroadcastFlag(
   if (!message.threadBroadcast) return 0;
   if (message.threadRoot === 0) throw badField(`${field}.threadBroadcast`, 'requires threadRoot');
   return SEND_FLAG.threadBroadcast;
+}
+
+/** Returns the value of `mentions` for valid user IDs. */
+export function toMentionBytes(userIds: ReadonlySet<string>): Uint8Array {
+  if (userIds.size === 0) return EMPTY;
+  const raw = new Uint8Array(userIds.size * ID_BYTES);
+  for (const [i, id] of [...userIds].entries()) raw.set(decodeId('usr', id) ?? EMPTY, i * ID_BYTES);
+  return raw;
 }

@@ -139,5 +139,6 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
     expireAfterMs: EXPIRY,
     ciphertext: REQUIRED,
     mediaIds: { id: 'med', maxItems: limits.ENCRYPTED_MEDIA_MAX },
+    mentionUserIds: { id: 'usr', maxItems: limits.MENTIONS_MAX },
   },
 };

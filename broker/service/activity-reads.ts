@@ -1,6 +1,7 @@
 /** Finds the mentions, thread replies and reactions that concern the caller in a conversation's newest rows. */
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
+import { getMentionText } from '../../core/portable/messages/mention-entities.ts';
 import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import { getCodec, type Plain, type Fields } from '../../proto/codec.ts';
@@ -14,6 +15,7 @@ import { MessageSchema, type Message } from '../../proto/gen/parley/v1/types_pb.
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
 import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
 import { openReadable, type ReadableConversation } from './access.ts';
+import { readListedMentions } from './listed-mentions.ts';
 import { readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { encodeMessage, isErased } from './render.ts';
@@ -130,7 +132,7 @@ class ActivityScan {
     const threadRoot = threadBroadcast ? 0 : root;
     const { keywords } = this.#query;
     const mention = findMention(
-      content?.message?.text ?? {},
+      getMentionText({ message: content?.message, sealed: readListedMentions(row) }),
       this.#userId,
       keywords,
       threadRoot > 0,

@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { BODY_KIND, countsAsMessage, RowView } from '../../core/commands/row.ts';
-import type { Fields, Plain, Sparse } from '../../proto/codec.ts';
+import { type Fields, getCodec, type Plain, type Sparse } from '../../proto/codec.ts';
 import type {
   Notice,
   NoticeMember,
@@ -12,6 +12,7 @@ import type {
   NoticesAnswer,
   NoticesQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import { decodeOverlay, getMentions } from '../conversation/overlay.ts';
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
@@ -20,10 +21,13 @@ import type { StoreReads } from '../runtime/store-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { listMemberIds } from './conversation-reads.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';
+import { readListedMentions } from './listed-mentions.ts';
 import { encodeTransientMessage } from './message-writer.ts';
 import { isErased, renderMe } from './render.ts';
 import { requireServerCaller } from './mirror-reads.ts';
 import { readNoticeThreads } from './thread-reads.ts';
+
+const messageCodec = getCodec(MessageSchema);
 
 /** The maximum number of rows to scan for messages and for members who left. If there are more rows, only the newest are scanned. */
 const ROWS_MAX = 64;
@@ -92,7 +96,7 @@ async function buildNotice(
     groupDmUsers: view.groupDmUsers,
     name: view.name,
     head,
-    messages: messages.map((row) => encodeTransientMessage({ raw, slot: -1 }, row)),
+    messages: messages.map((row) => encodeNoticeMessage(raw, row)),
     members,
     deleted,
     threads,
@@ -108,6 +112,15 @@ async function buildNotice(
   );
   const hiddenCount = members.reduce((sum, { hidden }) => sum + (hidden?.length ?? 0), 0);
   return { notice, bytes: bytes + hiddenCount * SEQUENCE_BYTES };
+}
+
+function encodeNoticeMessage(raw: Uint8Array, row: CurrentRow): Uint8Array {
+  const bytes = encodeTransientMessage({ raw, slot: -1 }, row);
+  const listed = readListedMentions(new RowView(row.row));
+  if (listed === undefined) return bytes;
+  const { content, ...message } = messageCodec.decodeResponse(bytes);
+  const sealed = { ...content?.sealed, ...listed };
+  return messageCodec.encode({ ...message, content: { ...content, sealed } });
 }
 
 function isDeletion({ row }: CurrentRow): boolean {

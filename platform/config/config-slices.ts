@@ -137,6 +137,8 @@ export function getEnabledFeatures(
     ...(featuresOff.includes('invites') ? ['guests'] : []),
   ];
   const enabled = FEATURES.filter((name) => !off.includes(name));
+  // Encrypted conversations keep working after encryption is turned off.
+  enabled.push('encryptedMentions');
   if (isDefault && encryption === 'on') enabled.push('encryptByDefault');
   if (config.forwardSecrecy === 'on' && encryption !== 'off') enabled.push('forwardSecrecy');
   return config.roundTripMs > 0 ? [...enabled, 'regions'] : enabled;

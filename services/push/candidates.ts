@@ -98,7 +98,7 @@ export async function decideCandidates(
       isBlocked: blocked.has(one),
     };
     const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
-    // In an encrypted main timeline, the device does the counting.
+    // In an encrypted main timeline, the device counts whatever the broker does not.
     const isCounted =
       isCountedMention || (message.content?.sealed !== undefined && !isThreadOnly(message.content));
     const isExtra = isAddressed && !isCounted && reader.isUnread && !reader.isBlocked;

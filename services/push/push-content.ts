@@ -66,7 +66,7 @@ export function buildPushMessage(
     data: {
       conversationId,
       sequence: message.sequence,
-      ...(isMention ? { mention: 1 } : {}),
+      ...(isMention && !isSealed ? { mention: 1 } : {}),
       ...(isThreadOnly(message.content) ? { thread: 1 } : {}),
       // Tell the device that it is allowed to show the names, which it can look up locally.
       ...(isSealed && preview !== 'none' ? { sealed: 1 } : {}),

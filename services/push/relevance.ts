@@ -1,6 +1,7 @@
 /** Applies the notification rules to one message and one member of a notice. */
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
+import { getMentionText } from '../../core/portable/messages/mention-entities.ts';
 import {
   findMention,
   isReadOnScreen,
@@ -32,7 +33,7 @@ interface Relevance {
 }
 
 export function hasMentionEntity({ content }: Plain<Message>): boolean {
-  return content?.message?.text?.entities.some(({ type }) => type.startsWith('mention')) === true;
+  return getMentionText(content).entities?.some(({ type }) => type?.startsWith('mention')) === true;
 }
 
 export function getRelevance(
@@ -45,7 +46,7 @@ export function getRelevance(
   const thread = getThreadPosition(notice, getThreadRoot(message), member.user);
   const isInThread = isThreadOnly(message.content);
   const mention = findMention(
-    message.content?.message?.text ?? {},
+    getMentionText(message.content),
     encodeId('usr', member.user),
     settings.keywords,
     isInThread,

@@ -1,6 +1,7 @@
 /** Collects the members and messages that one round decides: new changes, due waits and claimed rows. */
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
+import { getMentionText } from '../../core/portable/messages/mention-entities.ts';
 import { findMention, isReadOnScreen } from '../../core/portable/messages/notification-rules.ts';
 import { isThreadOnly } from '../../core/portable/messages/thread-only.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
@@ -181,8 +182,8 @@ export class Round {
 
 /** Keywords do not count, because they are stored with the account. */
 function isMentioned(message: Candidate['message'], { user }: Candidate['member']): boolean {
-  const text = message.content?.message?.text;
-  if (text === undefined || text.entities.length === 0) return false;
+  const text = getMentionText(message.content);
+  if (!text.entities?.length) return false;
   return findMention(text, encodeId('usr', user), [], isThreadOnly(message.content)) !== undefined;
 }
 

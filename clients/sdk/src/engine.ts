@@ -758,7 +758,9 @@ export class Engine implements ViewContext {
       files: this.#options.media?.connect(this),
       hooks: {
         server: this.connection,
-        request: createTransmitter(this.connection, this.#directs),
+        request: createTransmitter(this.connection, this.#directs, () =>
+          this.account.features.get(),
+        ),
         me: () => ({ userId: this.me(), deviceId: this.account.deviceId }),
         committed: (settled, message, done) =>
           this.#sync.push({

@@ -8,6 +8,33 @@ export interface MentionText {
   }[];
 }
 
+/** The mentions that the sender of an encrypted message lists outside its ciphertext. */
+export interface ListedMentions {
+  readonly mentionUserIds?: readonly string[];
+  readonly mentionAll?: boolean;
+}
+
+interface MentionContent {
+  readonly message?: { readonly text?: MentionText | undefined } | undefined;
+  readonly sealed?: ListedMentions | undefined;
+}
+
+const listedTexts = /* @__PURE__ */ new WeakMap<ListedMentions, MentionText>();
+
+/** Returns the text that the server can read. For an encrypted message, that text has only the listed mentions. */
+export function getMentionText(content: MentionContent | undefined): MentionText {
+  const listed = content?.sealed;
+  if (listed === undefined) return content?.message?.text ?? {};
+  const text = listedTexts.get(listed) ?? toMentionText(listed);
+  listedTexts.set(listed, text);
+  return text;
+}
+
+function toMentionText({ mentionUserIds = [], mentionAll }: ListedMentions): MentionText {
+  const named = mentionUserIds.map((userId) => ({ type: 'mention', userId }));
+  return { entities: mentionAll === true ? [...named, { type: 'mention_all' }] : named };
+}
+
 /** A message can have thousands of entities and thousands of recipients, so each list is scanned once. */
 const scanned = new WeakMap<object, Set<string>>();
 

@@ -6,7 +6,10 @@ import { splitIntoChunks } from '../../../core/collections/chunks.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { NO_ID } from '../../../core/commands/command.ts';
 import { encodeId, encodeUuid } from '../../../core/ids.ts';
-import { countsAsMention } from '../../../core/portable/messages/mention-entities.ts';
+import {
+  countsAsMention,
+  getMentionText,
+} from '../../../core/portable/messages/mention-entities.ts';
 import { isDirectMessage } from '../../../core/portable/messages/notification-rules.ts';
 import type { Conversations } from '../../../platform/broker-client/broker-queries.ts';
 import { describeJobError } from '../../../platform/jobs/job.ts';
@@ -191,7 +194,7 @@ function listMissed(
     .filter(
       ({ found: { notice }, message }) =>
         message.senderUserId !== userId &&
-        (isDirectMessage(notice) || countsAsMention(message.content?.message?.text, userId)) &&
+        (isDirectMessage(notice) || countsAsMention(getMentionText(message.content), userId)) &&
         isMissed(notice, message, member, DEFAULT_SETTINGS),
     )
     .map(({ message }) => message.sequence);

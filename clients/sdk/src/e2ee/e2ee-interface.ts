@@ -225,6 +225,8 @@ export interface E2eeClient {
   isOptional(): boolean;
   /** Whether the server asks devices to delete the keys of expired messages. */
   hasForwardSecrecy?(): boolean;
+  /** Whether the server notifies the members whom an encrypted message lists as mentioned. */
+  acceptsMentions?(): boolean;
   /** True if writes reach only memory, so that new keys would be lost when the client stops. */
   hasStorageFailed?(): boolean;
   /** Waits for a connection if the client is disconnected. */

@@ -24,7 +24,7 @@ import type {
   EncryptionPort,
 } from './e2ee-interface.ts';
 import { EncryptedSet } from './encrypted-set.ts';
-import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
+import { ENVELOPE, getEnvelopeFields, listMentions } from './envelope.ts';
 import { ForwardSecrecy } from './forward-secrecy.ts';
 import { Groups } from './group.ts';
 import { getRetryMs, GroupRepair } from './group-repair.ts';
@@ -452,8 +452,17 @@ class Encryption implements EndToEnd, EncryptionPort {
       clientMessageId: sealing.key,
     };
     const { privateKey } = own;
-    const ciphertext = toBase64(await opened.seal.seal(body, envelope, { secret, privateKey }));
-    return { sealed: { ...ENVELOPE, mlsEpoch: commit, ciphertext, ...getEnvelopeFields(body) } };
+    const listed =
+      client.acceptsMentions?.() === true && client.peerOf(id) === undefined
+        ? await listMentions(body, async () => {
+            const { current = [] } = (await keys.chain.getReaders()) ?? {};
+            return current.filter((user) => user !== own.userId);
+          })
+        : undefined;
+    const content = listed ? { ...body, areMentionsListed: true } : body;
+    const ciphertext = toBase64(await opened.seal.seal(content, envelope, { secret, privateKey }));
+    const fields = { ...getEnvelopeFields(body), ...listed };
+    return { sealed: { ...ENVELOPE, mlsEpoch: commit, ciphertext, ...fields } };
   }
 
   /** Decrypts the conversation's waiting rows again after a request has failed. */

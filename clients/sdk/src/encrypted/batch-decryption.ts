@@ -86,6 +86,7 @@ export class BatchDecryption {
   async run(): Promise<readonly StorePut<CacheTable>[]> {
     const { context, id, record, isVoid } = this.#options;
     const log = context.client.getLog(id);
+    const { listedMentions } = record;
     if (!isVoid) markSeen(record, log);
     recordCachedPlaintext(record, isVoid ? undefined : log);
     updateBoundary(record, {
@@ -101,6 +102,7 @@ export class BatchDecryption {
     for (const item of this.items) this.#applyChanges(item, targets);
     if (!isVoid) await this.#updateCached(targets);
     await this.#dropDeleted();
+    if (record.listedMentions !== listedMentions) this.#isTouched = true;
     if (this.#isTouched && log !== undefined) {
       const { above = 0, head, since } = log.unread;
       const readThrough = since.find(({ sequence }) => sequence < head)?.sequence ?? above;
@@ -234,6 +236,7 @@ export class BatchDecryption {
         const { secured } = content;
         if (sealed.kind !== 'commit') row[at] = sanitizeBody(content, sealed);
         else row[at] = secured === undefined ? NO_ROW : { secured };
+        if (content.areMentionsListed === true) this.#mentions.trackListed(row, row[at] ?? {});
         // A user whose keys have changed, or who had to re-create the group, may have missed the name.
         if (sealed.kind === 'commit' && (secured?.changed !== undefined || !sealed.previous))
           recordNewcomer(this.#options.record, row.sequence, row.senderUserId ?? '');

@@ -75,6 +75,10 @@ export class EncryptionClient implements E2eeClient {
     return this.#context.client.account.features.get()?.has('forwardSecrecy') === true;
   }
 
+  acceptsMentions(): boolean {
+    return this.#context.client.account.features.get()?.has('encryptedMentions') === true;
+  }
+
   hasStorageFailed(): boolean {
     return !this.#context.store.isSaved;
   }

@@ -1,11 +1,13 @@
 /**
- * Counts the mentions in an encrypted conversation and follows their threads, because the server cannot see them. A root
- * that mentions the user is followed only once it has a reply, so that the server learns nothing about other messages.
+ * Counts the mentions in an encrypted conversation from the decrypted text. This count replaces the server's, which has
+ * only the mentions that senders list: none in edits, in DMs or from SDKs up to 0.7.0. The device also follows the threads
+ * of those mentions. It follows a root only once it has a reply, so that the server learns nothing about other messages.
  */
 import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
-import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
+import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import {
   countsAsMention,
+  hasMention,
   mentionsByName,
 } from '../../../../core/portable/messages/mention-entities.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
@@ -27,6 +29,23 @@ export class MentionTracker {
 
   constructor(options: MentionTrackerOptions) {
     this.#options = options;
+  }
+
+  /** Notes what the server has done for a message that listed its mentions. `body` is the message as it was sent. */
+  trackListed({ sequence, senderUserId }: Message, body: Body): void {
+    const { context, id, record } = this.#options;
+    const { client } = context;
+    if (senderUserId === client.me()) return;
+    const { threadMentions = [], listedMentions = [] } = record;
+    const { text } = body.message ?? {};
+    const isNamed = !client.people.isBlocked(senderUserId) && mentionsByName(text, client.me());
+    if (isNamed && !threadMentions.includes(sequence))
+      record.threadMentions = [...threadMentions, sequence].slice(-MENTIONS_MAX);
+    const isCounted = !isThreadOnly(body) && (isNamed || hasMention(text, 'mention_all'));
+    const readThrough = client.getLog(id)?.unread.readThrough ?? 0;
+    if (!isCounted || sequence <= readThrough || listedMentions.includes(sequence)) return;
+    const unread = listedMentions.filter((each) => each > readThrough);
+    record.listedMentions = [...unread, sequence].slice(-MENTIONS_MAX);
   }
 
   /** Takes a message with its edits applied. Returns true if the conversation's mentions changed. */

@@ -32,6 +32,8 @@ export interface SealedRecord extends GroupInfo {
   resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   /** Other users' messages that mention this user, in ascending order. */
   mentions: readonly Sequence[];
+  /** The messages that the server counts as mentions too, because their senders listed this user. Edits do not change them. */
+  listedMentions?: readonly Sequence[];
   /** Messages whose mention by name has been handled, so that it starts a follow only once. */
   threadMentions?: readonly Sequence[];
   /** Messages that mention this user by name, who follows their thread when the first reply arrives. */
@@ -197,6 +199,8 @@ export function recordOrphanedEdits(record: SealedRecord, rows: readonly Sequenc
 export function removeReferences(record: SealedRecord, { from, through }: Span): void {
   const isLeft = (message: Sequence): boolean => message < from || message > through;
   record.mentions = record.mentions.filter(isLeft);
+  if (record.listedMentions?.some((each) => !isLeft(each)))
+    record.listedMentions = record.listedMentions.filter(isLeft);
   if (record.mentionedRoots) record.mentionedRoots = record.mentionedRoots.filter(isLeft);
   record.pins = record.pins.filter(([message]) => isLeft(message));
 }
@@ -216,15 +220,17 @@ export function getLocalFields({
   description,
   undecrypted,
   resent,
+  listedMentions,
 }: SealedRecord): Pick<
   ConversationResource,
-  'pins' | 'name' | 'description' | 'undecrypted' | 'resent'
+  'pins' | 'name' | 'description' | 'undecrypted' | 'resent' | 'listedMentions'
 > {
   const pinned = pins.filter(([, row]) => row > 0).map(([message]) => message);
   return {
     pins: pinned.slice(-PINS_MAX),
     ...(undecrypted && { undecrypted }),
     ...(resent && { resent }),
+    ...(listedMentions && { listedMentions }),
     ...(name === undefined ? {} : { name: name.text }),
     ...(description === undefined ? {} : { description: description.text }),
   };

@@ -161,6 +161,8 @@ export interface Body {
     readonly op?: 'add' | 'remove';
   };
   readonly pin?: { readonly target: Target; readonly op?: 'add' | 'remove' };
+  /** Only inside a ciphertext. True if the sender listed the message's mentions for the server. */
+  readonly areMentionsListed?: boolean;
   readonly sealed?: ThreadFields & {
     readonly scheme?: string;
     readonly version?: number;
@@ -173,6 +175,9 @@ export interface Body {
     readonly previous?: Sequence;
     readonly expireAfterMs?: number;
     readonly mediaIds?: readonly string[];
+    /** This field and `mentionAll` are only sent, never received. */
+    readonly mentionUserIds?: readonly string[];
+    readonly mentionAll?: boolean;
     /** Set by this device if the key will never arrive. */
     readonly lost?: LossCause;
   };
@@ -347,6 +352,8 @@ export interface ConversationResource {
   readonly resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   /** Set by this device in an encrypted group if every other member joined at or after this row. */
   readonly readersFrom?: Sequence;
+  /** The encrypted messages that the server counts as mentions of this user. This device derives the list. */
+  readonly listedMentions?: readonly Sequence[];
   readonly memberCount?: number;
   readonly membersMax?: number;
   readonly settings?: ConversationSettings;

@@ -1027,6 +1027,8 @@ type SealedInput = {
   readonly mediaIds?: readonly string[] | undefined;
   readonly threadRoot?: number | undefined;
   readonly threadBroadcast?: boolean | undefined;
+  readonly mentionUserIds?: readonly string[] | undefined;
+  readonly mentionAll?: boolean | undefined;
 };
 
 type CreatedInput = {
@@ -2236,6 +2238,8 @@ export type Sealed = {
   readonly mediaIds?: readonly string[];
   readonly threadRoot?: number;
   readonly threadBroadcast?: boolean;
+  readonly mentionUserIds?: readonly string[];
+  readonly mentionAll?: boolean;
 };
 
 export type Created = {

@@ -199,11 +199,13 @@ export class ActivityLoader {
         request,
       );
       if (this.#conversations.get(conversationId) !== known) return;
-      if (unchanged !== true) known.remote = items;
-      for (const item of items.toReversed())
+      const current = encrypted ? dropRemovedMentions(items, found, cached) : items;
+      if (unchanged !== true) known.remote = current;
+      for (const item of current.toReversed())
         if (item.kind !== 'reaction' && item.sequence > known.liveAfter)
           this.#options.onLiveItem(item);
     }
+    if (encrypted) known.remote = dropRemovedMentions(known.remote, found, cached);
     known.head = head;
     known.liveAfter = Math.max(known.liveAfter, head);
   }
@@ -250,6 +252,25 @@ export class ActivityLoader {
   #getInfo(id: ConversationId): Info {
     return this.#options.client.conversation(id).info.get();
   }
+}
+
+/** The server keeps a mention that an encrypted edit has removed. A reply in a followed thread stays in the list as a reply. */
+function dropRemovedMentions(
+  remote: readonly ActivityItem[],
+  local: readonly ActivityItem[],
+  cached: readonly Message[],
+): ActivityItem[] {
+  const messages = new Map(cached.map((message) => [message.sequence, message]));
+  const mentions = new Set(
+    local.flatMap(({ kind, sequence }) => (kind === 'mention' ? sequence : [])),
+  );
+  return remote.flatMap((item) => {
+    const message = messages.get(item.sequence)?.content?.message;
+    if (item.kind !== 'mention' || message === undefined || mentions.has(item.sequence))
+      return item;
+    const isFollowed = messages.get(message.threadRoot ?? 0)?.thread?.following === true;
+    return isFollowed ? { ...item, kind: 'reply' } : [];
+  });
 }
 
 /** The server lists no encrypted reply once the user has unfollowed its thread, so it cannot report that it was read. */

@@ -3,6 +3,7 @@ import type { Client, Events } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { Info } from '../conversation-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
+import { isHidden } from '../log/hidden-messages.ts';
 import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
 import type { MessageRow } from '../message-interface.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
@@ -54,7 +55,7 @@ export interface MessageAlert {
 /** Unread messages that the server's counts omit. */
 export interface LocalCount {
   readonly conversationId: ConversationId;
-  /** `timeline` is a keyword, `@here`, a broadcast reply or encrypted mentions, and ends when `sequence` is read. */
+  /** `timeline` is a keyword, `@here`, a broadcast reply or encrypted mentions that the server cannot see, and ends when `sequence` is read. */
   readonly kind: 'timeline' | 'thread' | 'marked';
   readonly sequence: Sequence;
   readonly count: number;
@@ -182,8 +183,12 @@ class LiveNotifications implements Notifications {
       const marked = level === 'all' ? each.unread - messages : each.mentions - mentions;
       if (each.markedUnread)
         counts.push({ conversationId, kind: 'marked', sequence: unreadFrom, count: marked });
-      if (encrypted && level === 'mentions')
-        counts.push({ conversationId, kind: 'timeline', sequence: head, count: mentions });
+      if (!encrypted || level !== 'mentions' || log === undefined) continue;
+      const listed = (log.resource.listedMentions ?? []).filter(
+        (sequence) => sequence > log.unread.readThrough && !isHidden(log.resource, sequence),
+      );
+      const count = mentions - listed.length;
+      counts.push({ conversationId, kind: 'timeline', sequence: head, count });
     }
     return counts.filter(({ count }) => count > 0);
   }

@@ -1854,6 +1854,8 @@ export type Sealed = {
   readonly mediaIds?: readonly string[];
   readonly threadRoot?: number;
   readonly threadBroadcast?: boolean;
+  readonly mentionUserIds?: readonly string[];
+  readonly mentionAll?: boolean;
 };
 
 export type Created = {
@@ -3105,6 +3107,8 @@ type SealedInput = {
   readonly mediaIds?: readonly string[] | undefined;
   readonly threadRoot?: number | undefined;
   readonly threadBroadcast?: boolean | undefined;
+  readonly mentionUserIds?: readonly string[] | undefined;
+  readonly mentionAll?: boolean | undefined;
 };
 
 type CreatedInput = {

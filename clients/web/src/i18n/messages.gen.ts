@@ -534,7 +534,7 @@ export type Messages = {
   notifyDefaultNote: string;
   notifyUntil: (time: string) => string;
   notifySettingsOffline: string;
-  encryptedMentionsNote: string;
+  encryptedKeywordsNote: string;
   notifySound: string;
   notifySounds: {
     chime: string;

@@ -45,7 +45,7 @@ export function NotifyLevelField({
         <p className="note">{strings.notifyUntil(times.formatDateTime(info.muteUntilMs))}</p>
       )}
       {info.encrypted && (value === 'all' ? inherited : value) === 'mentions' && (
-        <p className="note">{strings.encryptedMentionsNote}</p>
+        <p className="note">{strings.encryptedKeywordsNote}</p>
       )}
     </div>
   );

@@ -97,7 +97,7 @@ export function NotificationsPage(): ReactNode {
             </select>
             <p className="note">
               {strings.notifyDefaultNote}{' '}
-              {settings.level === 'mentions' && strings.encryptedMentionsNote}
+              {settings.level === 'mentions' && strings.encryptedKeywordsNote}
             </p>
           </div>
           {settings.emailStatus && (

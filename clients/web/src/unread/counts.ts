@@ -85,7 +85,7 @@ export function getTitleCount(notifications: Notifications, isWorkspace: boolean
   return isWorkspace ? notifications.addressedCount : notifications.count;
 }
 
-/** Returns the counts that the server cannot know: marked messages, and encrypted mentions and keywords. */
+/** Returns the counts that the server cannot know: marked messages, and the mentions and keywords that only a ciphertext has. */
 export function selectHeldCounts(
   counts: readonly LocalCount[],
   isEncrypted: (conversationId: string) => boolean,

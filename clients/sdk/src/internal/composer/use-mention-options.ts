@@ -59,8 +59,8 @@ export function useMentionOptions(
 }
 
 function useCanMentionAll(conversation: Conversation, isSuggesting: boolean): boolean {
-  const { kind, groupDm, encrypted, role, memberCount } = useStore(conversation.info);
-  const isFree = kind !== 'group' || groupDm || encrypted || role === 'owner' || role === 'admin';
+  const { kind, groupDm, role, memberCount } = useStore(conversation.info);
+  const isFree = kind !== 'group' || groupDm || role === 'owner' || role === 'admin';
   const { denied = [], mentionAllMembersMax } = useRestrictions(isSuggesting && !isFree);
   const isTooLarge = memberCount > (mentionAllMembersMax || Infinity);
   return isFree || !(isTooLarge || denied.includes('mention_all'));

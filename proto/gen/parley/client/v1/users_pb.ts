@@ -571,7 +571,7 @@ export type GetPermissionsResponse = Message<"parley.client.v1.GetPermissionsRes
   grants: PermissionGrant[];
 
   /**
-   * What the server's settings deny you: `create_channels`, or `mention_all` for `@channel` and `@here` in unencrypted groups
+   * What the server's settings deny you: `create_channels`, or `mention_all` for `@channel` and `@here` in groups
    * and channels that you do not manage. Ignore unknown names.
    *
    * @generated from field: repeated string denied = 3;
