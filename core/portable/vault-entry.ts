@@ -2,6 +2,8 @@
 export const VAULT_ENTRY_VERSION = 1;
 export const VAULT_NONCE_BYTES = 12;
 export const VAULT_HEAD_BYTES: number = 1 + 4 + VAULT_NONCE_BYTES;
+/** An entry of this size fits in a frame even when it is encoded as JSON. */
+export const VAULT_ENTRY_BYTES_MAX: number = 190 * 1024;
 /** This entry holds the only copy of the published key packages' private keys. */
 export const PACKAGES = 'packages';
 

@@ -9,6 +9,7 @@ export {
   REPORT_TEXT_MAX,
   USERNAME_PATTERN,
 } from '../portable/limits.ts';
+export { VAULT_ENTRY_BYTES_MAX } from '../portable/vault-entry.ts';
 
 export const PICTURE_URL_MAX = 2000;
 export const PICTURE_URL_PATTERN: RegExp = /^(https?:\/\/[^\s/]\S*|\/([^\s/]\S*)?)?$/;
@@ -60,8 +61,6 @@ export const KEY_PACKAGE_BYTES_MAX = 4096;
 export const KEY_PACKAGES_MAX = 100;
 export const VAULT_NAME_PATTERN: RegExp = /^[a-zA-Z0-9._/-]{1,100}$/;
 export const VAULT_PREFIX_PATTERN: RegExp = /^[a-zA-Z0-9._/-]{0,100}$/;
-/** An entry of this size fits in a frame even when it is encoded as JSON. */
-export const VAULT_ENTRY_BYTES_MAX: number = 190 * 1024;
 export const VAULT_NAMES_MAX = 50;
 
 export const MEDIA_KINDS = ['image', 'video', 'audio', 'file'] as const;

@@ -612,7 +612,7 @@ export const CONFIG_TABLE = {
       64 * MIB,
       'bytes',
       { min: MIB, max: 64 * GIB },
-      'Maximum amount of encrypted data that an account’s devices can store in PostgreSQL to share end-to-end encrypted history with each other.',
+      'Maximum amount of encrypted data that an account’s devices can store in PostgreSQL to share end-to-end encrypted history with each other. The keys of devices that are no longer signed in can use the same amount again.',
     ),
   ),
   historyMs: reloadable(

@@ -27,6 +27,7 @@ export * from './internal/encryption/search-coverage.ts';
 export * from './internal/encryption/unreadable-rows.ts';
 export * from './internal/encryption/unreadable-text.ts';
 export * from './internal/encryption/use-linking.ts';
+export * from './internal/encryption/use-safety-number.ts';
 export * from './internal/encryption/use-pending-rotation.ts';
 export * from './internal/encryption/use-recovery-key.ts';
 export * from './internal/encryption/use-user-without-keys.ts';

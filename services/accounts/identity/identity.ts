@@ -253,7 +253,7 @@ export class Identity {
     this.#bots = new Bots({ stores, clock, revoke: (match) => this.#sessions.revoke(match) });
     this.#knownUsers = new KnownUsers(stores.accounts);
     const { vaults, devices } = stores;
-    this.#vaults = new Vaults({ store: vaults, devices, limits: settings });
+    this.#vaults = new Vaults({ store: vaults, devices, clock, limits: settings });
     this.#eraser = new AccountEraser({
       store: stores.erasures,
       clock,

@@ -311,6 +311,21 @@ describe('account keys', () => {
       await write('b', 'x'.repeat(100));
     });
 
+    it('the entries of devices whose sign-in has expired are kept, and do not count up to the same size again', async () => {
+      const settings = { vaultBytesMax: 1000, refreshTtlMs: DAY_MS };
+      node = await fixture.bench.createNodeOnPool(fixture.stores, settings);
+      const [phone, tablet] = [await anotherDevice('ann'), await anotherDevice('ann')];
+      const entry = 'x'.repeat(400);
+      await write(`keys/${phone.deviceId}`, entry);
+      await assertRejected(write('a', entry), 'QUOTA_EXCEEDED');
+      await node.clock.advance(2 * DAY_MS);
+      await write('a', entry);
+      await assertRejected(write('b', entry), 'QUOTA_EXCEEDED');
+      await assertRejected(write(`keys/${tablet.deviceId}`, 'x'.repeat(500)), 'QUOTA_EXCEEDED');
+      await write(`keys/${tablet.deviceId}`, entry);
+      assert.equal((await read(ann, [], 'keys/')).length, 2);
+    });
+
     it('a device’s entries are removed with it, and nothing can be written for other devices', async () => {
       const phone = await anotherDevice('ann');
       const names = [`device/${phone.deviceId}`, `keys/${phone.deviceId}`];

@@ -1,16 +1,15 @@
 /** The number that two users compare, by reading or scanning, to rule out a substituted key. */
+import { useSafetyNumber } from '@parley/sdk/internal';
 import { useClient, useInfo } from '@parley/sdk/react';
-import { useCallback } from 'react';
 import { useName } from '../account/avatar.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Routes, ScreenProps } from '../routes.ts';
 import { Button, Label } from '../ui/controls.tsx';
-import { useAction } from '../ui/errors.ts';
+import { describeError, useAction } from '../ui/errors.ts';
 import { QrCode } from '../ui/qr-code.tsx';
 import { Row } from '../ui/rows.tsx';
 import { EmptyState, ErrorText, Form, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { showToast } from '../ui/toast.tsx';
-import { useRequest } from '../ui/use-request.ts';
 import { GroupedCode, ScanButton } from './codes.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
@@ -35,14 +34,12 @@ function SafetyNumber({ userId, conversationId, name }: Routes['safetyNumber'] &
   const endToEnd = useEndToEnd();
   const client = useClient();
   const conversation = conversationId ? client.conversation(conversationId) : client.direct(userId);
-  // A new row can change the keys.
   const { head } = useInfo(conversation);
-  const { value, isCurrent, errorText, reload } = useRequest(
-    useCallback(
-      () => endToEnd.safetyNumber(userId, conversationId),
-      [endToEnd, userId, conversationId, head],
-    ),
-  );
+  const { value, isCurrent, errorText, reload } = useSafetyNumber(describeError, endToEnd, {
+    userId,
+    conversationId,
+    asOf: head,
+  });
   const { run, error } = useAction();
   const mark = (isVerified: boolean): Promise<void> =>
     endToEnd.setVerified(userId, isVerified, conversationId).then(reload);

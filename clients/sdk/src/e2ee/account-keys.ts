@@ -6,6 +6,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { DeviceId, UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
+import { addVaultKey, createSecrets } from './account-secrets.ts';
 import { badCodeError, createLinkCode, parseLinkCode } from './codes.ts';
 import {
   toAccount,
@@ -49,13 +50,16 @@ import {
   readVaultNumber,
 } from './own-packages.ts';
 import { readRecoveryId } from './recovery-entry.ts';
+import type { PublishedKey } from './published-key.ts';
 import { RecoveryKeys } from './recovery-keys.ts';
 import { listEncrypted } from './renewals.ts';
-import { type Bytes, randomBytes, type Suite } from './suite.ts';
+import type { Bytes, Suite } from './suite.ts';
 import { listKeyEntries, SENT_KEYS } from './sent-keys.ts';
+import { listSignedInDevices } from './signed-in-devices.ts';
 import { SerialQueue } from './serial-queue.ts';
 import {
   getRotatedKeyNumber,
+  listKeysSinceRotation,
   readKeyNumber,
   decryptEntry,
   encryptEntry,
@@ -76,18 +80,7 @@ interface AccountKeysOptions {
   readonly replaceUnusedKeys?: boolean | undefined;
 }
 
-export interface PublishedKey {
-  readonly userId: UserId;
-  /** Base64-encoded. */
-  readonly accountKey: string;
-  readonly ready?: boolean;
-  readonly stranded?: boolean;
-  readonly packages?: number;
-  readonly sinceTimeMs?: number;
-}
-
 const REVOKED_MAX = 1_000;
-const KEY_BYTES = 32;
 const TRIES_MAX = 5;
 
 export class AccountKeys {
@@ -137,6 +130,7 @@ export class AccountKeys {
       getSecrets: () => this.#getSecrets(),
       buildHandover: (secrets) => this.#buildHandover(secrets),
       listRecipients: () => this.#listRecipients(),
+      listSignedIn: () => listSignedInDevices(client),
       addRecipient: (id) => this.#save({ recipients: [...new Set([...this.recipients, id])] }),
       receiveKeys: () => this.#receiveKeys(),
     });
@@ -196,6 +190,11 @@ export class AccountKeys {
   /** The number of the newest vault key that excluded a device. Scheduled keys need no new commits or key packages. */
   get rotatedKeyNumber(): number {
     return getRotatedKeyNumber(this.#vaultKeys);
+  }
+
+  /** The vault keys that no removed device has. */
+  get keysSinceRotation(): readonly VaultKey[] {
+    return listKeysSinceRotation(this.#vaultKeys);
   }
 
   get #vaultKeys(): Secrets['vaultKeys'] {
@@ -424,7 +423,7 @@ export class AccountKeys {
       const recovery = former.get(RECOVERY);
       if (recovery !== undefined) await this.#recovery.retire([readRecoveryId(recovery.sealed)]);
       const numbers = [...former.values()].map(({ sealed }) => readKeyNumber(sealed));
-      const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
+      const secrets = await createSecrets(this.#options, Math.max(0, ...numbers) + 1);
       const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });
       await this.#packages.generate(account, 'reset');
@@ -555,9 +554,8 @@ export class AccountKeys {
     const sent = listKeyEntries(found, client.deviceId());
     for (const entry of sent) await this.#adopt(entry, (given) => this.#canUnlock(found, given));
     const mayHaveNewId =
-      usesRenewals &&
       this.#record?.secrets?.publicKey === own.accountKey &&
-      (vaultNumber > this.keyNumber || !found.has(handover));
+      (vaultNumber > this.keyNumber || (usesRenewals && !found.has(handover)));
     const former = mayHaveNewId ? await this.#handover.readFormerEntries() : [];
     for (const entry of former) await this.#adopt(entry);
     const secrets = this.#record?.secrets;
@@ -812,19 +810,9 @@ export class AccountKeys {
 
   /** An account key without key packages would block every sender if this device closed after publishing it. */
   async #createKeys(number: number): Promise<{ secrets: Secrets; firstPackages: PackageBatch }> {
-    const secrets = await this.#createSecrets(number);
+    const secrets = await createSecrets(this.#options, number);
     const account = toAccount(this.#options.client.me(), secrets);
     return { secrets, firstPackages: await this.#packages.createBatch(account, number) };
-  }
-
-  async #createSecrets(number: number): Promise<Secrets> {
-    const { client, groups } = this.#options;
-    const { publicKey, privateKey } = await groups.createAccount(client.me());
-    return {
-      publicKey: toBase64(publicKey),
-      privateKey: toBase64(privateKey),
-      vaultKeys: [{ number, key: toBase64(randomBytes(KEY_BYTES)) }],
-    };
   }
 
   #save(change: Partial<DeviceRecord>): Promise<void> {
@@ -887,12 +875,6 @@ export class AccountKeys {
       recoveryProblem === before.recoveryProblem;
     if (!isSame) state.set({ ...next, ...(recoveryProblem && { recoveryProblem }) });
   }
-}
-
-function addVaultKey(secrets: Secrets): Secrets {
-  const number = (secrets.vaultKeys[0]?.number ?? 0) + 1;
-  const key = { number, key: toBase64(randomBytes(KEY_BYTES)) };
-  return { ...secrets, vaultKeys: [key, ...secrets.vaultKeys] };
 }
 
 export function lockedError(): ClientError {

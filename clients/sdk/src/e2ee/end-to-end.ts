@@ -46,6 +46,7 @@ import { markVerified, getSafetyNumber, type SafetySources } from './safety-numb
 import { SerialQueue } from './serial-queue.ts';
 import { createSignalCipher } from './signal-cipher.ts';
 import type { Bytes } from './suite.ts';
+import { VerifiedMarks } from './verified-marks.ts';
 import { waitOrAbort } from './wait-or-abort.ts';
 import type { Call } from './vault.ts';
 
@@ -55,6 +56,7 @@ interface CryptoContext {
   readonly shelf: DeviceStore;
   readonly account: AccountKeys;
   readonly known: KnownKeys;
+  readonly verified: VerifiedMarks;
   readonly seal: MessageCipher;
   readonly places: ReplayDetector;
   readonly renewals: Renewals;
@@ -373,7 +375,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await opened.account.revoke(removed);
-    await rotateKeys(opened, 'always');
+    await opened.verified.keepThrough(() => rotateKeys(opened, 'always'));
   }
 
   async keyHolders(which?: 'current'): Promise<readonly DeviceId[]> {
@@ -391,7 +393,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await removeOtherKeyHolders(this.#getClient(), opened.account);
-    await rotateKeys(opened, 'alone');
+    await opened.verified.keepThrough(() => rotateKeys(opened, 'alone'));
   }
 
   get #delegate(): KeysDelegate | undefined {
@@ -483,8 +485,10 @@ class Encryption implements EndToEnd, EncryptionPort {
       await this.#checkAccount(opened.account);
       if (opened.account.isRotationDue) {
         await opened.renewals.scheduleAll();
-        await opened.account.changeKeys('if-due');
+        await opened.verified.keepThrough(() => opened.account.changeKeys('if-due'));
       }
+      // This also encrypts the marks with a new scheduled key, before `forward` deletes the old one.
+      if (!(await opened.verified.sync())) nextMs = RETRY_MS;
       this.#isApproved ||= wasLocked && opened.account.account !== undefined;
       if (this.#isApproved) for (const id of await listEncrypted(this.#call)) this.#waiting.add(id);
       this.#isApproved = false;
@@ -570,7 +574,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       id ?? directConversationId(this.#getClient().me(), user),
       opened,
     );
-    return { ...opened, chain };
+    return { ...opened, chain, nowMs: this.#getClient().host.nowMs() };
   }
 
   /** Waits until this device has been approved. Its outgoing messages are held until then. */
@@ -671,7 +675,9 @@ class Encryption implements EndToEnd, EncryptionPort {
       renew: (id) => this.#getKeys(id, opened).renew(),
     });
     const places = new ReplayDetector();
-    const shared = { shelf: store, account, seal, renewals };
+    const onSyncError = (): void => this.#scheduleCheck(RETRY_MS);
+    const verified = new VerifiedMarks({ client, account, known, onSyncError });
+    const shared = { shelf: store, account, seal, renewals, verified };
     const getKeys = (id: ConversationId): ConversationKeys => this.#getKeys(id, opened);
     const forward = new ForwardSecrecy({ ...shared, client, getKeys });
     const opened: CryptoContext = { ...shared, groups, known, places, sealed, forward };

@@ -118,6 +118,17 @@ async function exchangeSecrets(family: Family, devices?: readonly E2eeDevice[]):
 describe('forward secrecy', function () {
   this.timeout(60_000);
 
+  it(
+    'keeps verified marks for a recovered device after their vault key is deleted',
+    withFamily(async (family) => {
+      const code = await family.ana.e2ee.newRecoveryCode();
+      await family.ana.e2ee.setVerified(BO, true);
+      await exchangeSecrets(family);
+      const recovered = await family.recover(code);
+      assert.equal((await recovered.e2ee.safetyNumber(BO))?.isVerified, true);
+    }),
+  );
+
   for (const isOn of [true, false])
     it(
       isOn

@@ -15,6 +15,7 @@ import type { MessageCipher } from './message-cipher.ts';
 import type { StoredPackage } from './own-packages.ts';
 import { listEncrypted, type Renewals } from './renewals.ts';
 import { type Call, Vault } from './vault.ts';
+import type { VerifiedMarks } from './verified-marks.ts';
 
 interface ForwardSecrecyOptions {
   readonly client: E2eeClient;
@@ -22,6 +23,7 @@ interface ForwardSecrecyOptions {
   readonly seal: MessageCipher;
   readonly account: AccountKeys;
   readonly renewals: Renewals;
+  readonly verified: VerifiedMarks;
   getKeys(id: ConversationId): ConversationKeys;
 }
 
@@ -139,7 +141,10 @@ export class ForwardSecrecy {
       return;
     }
     // Each check retries the rotation's commits.
-    if (isExposed) await rotateKeys(this.#options, 'always').catch(() => undefined);
+    if (isExposed)
+      await this.#options.verified.keepThrough(() =>
+        rotateKeys(this.#options, 'always').catch(() => undefined),
+      );
     await renewal.renew(keyNumber, account.rotatedKeyNumber);
   }
 

@@ -1,4 +1,5 @@
 /** Sends the account's secrets to its other devices. */
+import { VAULT_ENTRY_BYTES_MAX } from '../../../../core/portable/vault-entry.ts';
 import { fromBase64 } from '../media/bytes.ts';
 import { ClientError } from '../protocol/errors.ts';
 import {
@@ -27,6 +28,7 @@ interface KeySenderOptions {
   buildHandover(secrets: Secrets): Handover;
   /** Returns the entries of the devices that may receive new keys. */
   listRecipients(): Promise<VaultEntry[]>;
+  listSignedIn(): Promise<readonly string[]>;
   addRecipient(deviceId: string): Promise<void>;
   /** Accepts the keys that other devices have sent, and returns `sent-keys` and this device's `keys/…` entry. */
   receiveKeys(): Promise<ReadonlyMap<string, VaultEntry>>;
@@ -67,9 +69,19 @@ export class KeySender {
     for (const [deviceId, key] of keys)
       copies.set(deviceId, await this.#encryptKeys({ ...own, deviceId }, key, secrets, recent));
     // A full vault or a long list of devices must not block a rotation.
-    const put = (entry: ReadonlyMap<string, Bytes>): Promise<number | undefined> =>
-      this.#options.vault.put(SENT_KEYS, encodeSentKeys(entry), version).catch(ignorePermanent);
-    const isWritten = copies.size > 0 && (await put(copies)) !== undefined;
+    const put = async (entry: ReadonlyMap<string, Bytes>): Promise<boolean> => {
+      const bytes = encodeSentKeys(entry);
+      if (bytes.length > VAULT_ENTRY_BYTES_MAX) return false;
+      const putting = this.#options.vault.put(SENT_KEYS, bytes, version);
+      return (await putting.catch(ignorePermanent)) !== undefined;
+    };
+    let isWritten = copies.size > 0 && (await put(copies));
+    if (!isWritten && copies.size > 0) {
+      // Cleared browsers accumulate. A device that signs in again still finds the keys in its `keys/…` entry.
+      const signedIn = new Set(await this.#options.listSignedIn());
+      const needed = new Map([...copies].filter(([deviceId]) => signedIn.has(deviceId)));
+      isWritten = needed.size > 0 && needed.size < copies.size && (await put(needed));
+    }
     // A removed device may have written the former copies, or be able to open one.
     if (!isWritten && version > 0) await put(new Map());
     return { secrets, keys };

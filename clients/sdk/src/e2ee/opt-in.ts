@@ -1,6 +1,5 @@
 /** Handles opt-in encryption, and the cleanup for users who never opt in. */
-import type { Session } from '../protocol/contract.ts';
-import { ClientError, isPermanentError } from '../protocol/errors.ts';
+import { ClientError } from '../protocol/errors.ts';
 import { type AccountKeys, lockedError } from './account-keys.ts';
 import { parseCode } from './codes.ts';
 import type { ConversationKeys } from './conversation-keys.ts';
@@ -9,6 +8,7 @@ import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import { WAITING_ENTRY_BYTES } from './key-upkeep.ts';
 import { listEncrypted } from './renewals.ts';
+import { listSignedInDevices } from './signed-in-devices.ts';
 import type { Suite } from './suite.ts';
 import { Vault } from './vault.ts';
 
@@ -64,15 +64,8 @@ export async function areKeysAbandoned(
   encrypted: Pick<EncryptedSet, 'recent' | 'share'>,
 ): Promise<boolean> {
   if (phase !== 'locked' || hasRecovery) return false;
-  const { sessions = [] } = await client
-    .call<{ readonly sessions?: readonly Session[] }>('Auth.ListSessions', {})
-    .catch((error: unknown) => {
-      // Bots are not allowed to list sessions.
-      if (isPermanentError(error)) return { sessions: [] };
-      throw error;
-    });
-  const isOnlyDevice =
-    sessions.length > 0 && sessions.every(({ deviceId }) => deviceId === client.deviceId());
+  const devices = await listSignedInDevices(client);
+  const isOnlyDevice = devices.length > 0 && devices.every((id) => id === client.deviceId());
   if (!isOnlyDevice || client.hasStorageFailed?.()) return false;
   // Also check the account's own records, because the server's list may be incomplete.
   await encrypted.share();

@@ -8,10 +8,13 @@ import type { CommitChain } from './commit-chain.ts';
 import type { SafetyNumber } from './e2ee-interface.ts';
 import type { KnownKeys } from './known-keys.ts';
 import type { Bytes } from './suite.ts';
+import type { VerifiedMarks } from './verified-marks.ts';
 
 export interface SafetySources {
   readonly account: AccountKeys;
   readonly known: KnownKeys;
+  readonly verified: VerifiedMarks;
+  readonly nowMs: number;
   /** The commit chain of the conversation that the safety number is being shown for. */
   readonly chain: CommitChain;
 }
@@ -20,6 +23,7 @@ export async function getSafetyNumber(
   user: UserId,
   sources: SafetySources,
 ): Promise<SafetyNumber | undefined> {
+  await sources.verified.refresh();
   const accountKey = await findAccountKey(user, sources);
   const own = sources.account.account;
   if (accountKey === undefined || own === undefined) return undefined;
@@ -35,7 +39,10 @@ export async function markVerified(
 ): Promise<void> {
   const accountKey = await findAccountKey(user, sources);
   if (accountKey === undefined) throw new ClientError('USER_UNKNOWN', 'this account has no keys');
-  await sources.known.setVerified(user, accountKey, isVerified);
+  const own = sources.account.account;
+  if (own !== undefined) await sources.known.setOwnKey(own.publicKey);
+  await sources.known.setVerified(user, accountKey, isVerified, sources.nowMs);
+  await sources.verified.refresh();
 }
 
 /** The key used in that conversation takes precedence over keys from other conversations or from the server. */

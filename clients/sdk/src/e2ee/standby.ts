@@ -8,7 +8,6 @@ import { SealedRecords } from '../encrypted/sealed-records.ts';
 import { toBase64 } from '../media/bytes.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { Cell } from '../store.ts';
-import type { PublishedKey } from './account-keys.ts';
 import type { DeviceRecord } from './device-record.ts';
 import { DeviceStore } from './device-store.ts';
 import type { EncryptionState } from './e2ee-interface.ts';
@@ -27,6 +26,7 @@ import {
   UNUSED_KEPT_MS,
   WAITING_ENTRY_BYTES,
 } from './key-upkeep.ts';
+import type { PublishedKey } from './published-key.ts';
 import { Vault } from './vault.ts';
 
 interface CodeLoader {

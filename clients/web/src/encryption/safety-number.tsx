@@ -1,5 +1,6 @@
 /** The safety number that two users compare to rule out a man-in-the-middle attack. */
-import { type ReactNode, useCallback } from 'react';
+import type { ReactNode } from 'react';
+import { useSafetyNumber } from '@parley/sdk/internal';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useRoute } from '../navigation/route.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
@@ -8,7 +9,7 @@ import { strings } from '../i18n/strings.ts';
 import { GroupedCode } from './grouped-code.tsx';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
-import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { describeError } from '@parley/react/internal/text/reason-text.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 
 export interface SafetySheetProps {
@@ -38,13 +39,9 @@ export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
   // A user's key in a group can differ from their key in a DM, so show the safety number for the open conversation.
   const conversationId = useRoute();
   const name = useName(userId) || strings.someone;
-  const load = useCallback(
-    () => endToEnd.safetyNumber(userId, conversationId),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- a new row can change the keys
-    [endToEnd, userId, conversationId, asOf],
-  );
-  // A locked device cannot compute its own half of the safety number.
-  const { value: known, errorText, reload } = useRequest(phase === 'ready' ? load : undefined);
+  const query = { userId, conversationId, asOf };
+  const source = phase === 'ready' ? endToEnd : undefined;
+  const { value: known, errorText, reload } = useSafetyNumber(describeError, source, query);
   const { run, error } = useAction();
   const mark = (isVerified: boolean): void =>
     run(() => endToEnd.setVerified(userId, isVerified, conversationId).then(reload));

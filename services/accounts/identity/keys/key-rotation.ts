@@ -29,7 +29,7 @@ export async function removeKeyHolders(
   // block the request.
   const request = { name: ROTATE, sealed: Uint8Array.of(1), version: 0, deviceId: undefined };
   const requestRotation = (): Promise<unknown> =>
-    vaults.putEntry({ userId, ...request, bytesMax: Number.MAX_SAFE_INTEGER });
+    vaults.putEntry({ userId, ...request, bytesMax: Number.MAX_SAFE_INTEGER, nowMs: 0 });
   // The first request ensures that rotation happens even after a crash. The second covers the case where a device
   // rotated the keys before all other devices were removed.
   await requestRotation();

@@ -10,6 +10,7 @@ interface EntryWrite extends VaultEntry {
   readonly deviceId: DeviceId | undefined;
   /** The size limit for all of the user's entries combined. */
   readonly bytesMax: number;
+  readonly nowMs: number;
 }
 
 interface EntriesQuery {
@@ -27,8 +28,16 @@ interface EntriesQuery {
 /** The overhead charged per entry, so that a vault cannot hold an unlimited number of empty entries. */
 const ENTRY_BYTES = 256;
 const BYTES = `octet_length(sealed) + ${ENTRY_BYTES}`;
-const HAS_ROOM = `(select coalesce(sum(${BYTES}), 0) from vault_entries where user_id = $1 and name <> $2)
-  + octet_length($3::bytea) + ${ENTRY_BYTES} <= $4::bigint`;
+/**
+ * The entries of devices that are not signed in do not count. They are kept, because such a device needs them if it
+ * signs in again. The exemption is as large as the limit, so that repeated sign-ins cannot grow a vault without bound.
+ */
+const HAS_ROOM = `(select sum(bytes) - least($4::bigint, coalesce(sum(bytes) filter (where is_exempt), 0)) <= $4::bigint
+  from (select bytes, device_id is not null and not exists (select 1 from sessions s
+      where s.user_id = $1 and s.device_id = sizes.device_id and s.revoked_at is null
+        and s.refresh_expires_at > $6 and s.expires_at > $6) as is_exempt
+    from (select ${BYTES} as bytes, device_id from vault_entries where user_id = $1 and name <> $2
+      union all select octet_length($3::bytea) + ${ENTRY_BYTES}, $5::uuid) sizes) charged)`;
 
 /** If the device is being removed concurrently, this waits for the removal and then skips the insert. */
 const ADD: Statement = {
@@ -43,7 +52,7 @@ const ADD: Statement = {
 const CHANGE: Statement = {
   name: 'vault_entries_change',
   text: `update vault_entries set sealed = $3, version = version + 1
-    where user_id = $1 and name = $2 and version = $5 and sealed <> '' and ($3::bytea = '' or ${HAS_ROOM})
+    where user_id = $1 and name = $2 and version = $7 and sealed <> '' and ($3::bytea = '' or ${HAS_ROOM})
     returning version`,
 };
 const OBSTACLE: Statement = {
@@ -83,13 +92,10 @@ export class PgVaults {
    * the new version. An empty `sealed` deletes the entry.
    */
   async putEntry(put: EntryWrite): Promise<number | undefined> {
-    const { version, deviceId } = put;
+    const { version } = put;
     const [row] =
       version === 0
-        ? await this.#database.query(ADD, [
-            ...toEntryValues(put),
-            deviceId === undefined ? null : toUuid('dev', deviceId),
-          ])
+        ? await this.#database.query(ADD, toEntryValues(put))
         : await this.#database.query(CHANGE, [...toEntryValues(put), version]);
     return row === undefined ? undefined : readNumber(row, 'version');
   }
@@ -128,6 +134,8 @@ export class PgVaults {
   }
 }
 
-function toEntryValues({ userId, name, sealed, bytesMax }: EntryWrite): readonly Value[] {
-  return [toUuid('usr', userId), name, sealed, bytesMax];
+function toEntryValues(put: EntryWrite): readonly Value[] {
+  const { userId, name, sealed, bytesMax, deviceId, nowMs } = put;
+  const device = deviceId === undefined ? null : toUuid('dev', deviceId);
+  return [toUuid('usr', userId), name, sealed, bytesMax, device, new Date(nowMs)];
 }

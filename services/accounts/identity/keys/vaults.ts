@@ -4,6 +4,7 @@
  * removed too.
  */
 import { badField } from '../../../../api/validation/field-errors.ts';
+import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import {
   VAULT_NAME_PATTERN,
@@ -23,6 +24,7 @@ import { parseDeviceId } from '../new-ids.ts';
 interface VaultsOptions {
   readonly store: PgVaults;
   readonly devices: Pick<PgDevices, 'findDevice'>;
+  readonly clock: Clock;
   /** The limit for all of an account's entries combined. */
   readonly limits: { readonly vaultBytesMax: number };
 }
@@ -40,7 +42,7 @@ export class Vaults {
 
   /** Returns the entry's new version, or 0 if it was deleted. */
   async put(caller: Caller, entry: VaultEntry): Promise<{ readonly version: number }> {
-    const { store, limits } = this.#options;
+    const { store, limits, clock } = this.#options;
     const { vaultBytesMax: bytesMax } = limits;
     const { name, sealed, version } = entry;
     checkName(name, 'name');
@@ -48,7 +50,15 @@ export class Vaults {
     checkSize(sealed, VAULT_ENTRY_BYTES_MAX, 'sealed');
     const deviceId = await this.#findDevice(caller, name);
     if (name === PACKAGES) await this.#checkKeyIsCurrent(caller, entry);
-    const put = { userId: caller.userId, name, sealed, version, deviceId, bytesMax };
+    const put = {
+      userId: caller.userId,
+      name,
+      sealed,
+      version,
+      deviceId,
+      bytesMax,
+      nowMs: clock.nowMs(),
+    };
     const written = await store.putEntry(put);
     if (written !== undefined) return { version: sealed.length === 0 ? 0 : written };
     const found = await store.diagnosePut(put);
