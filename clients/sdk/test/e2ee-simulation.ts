@@ -18,7 +18,11 @@ interface SimulatedUser {
   readonly user: UserId;
   readonly devices: E2eeDevice[];
   /** The recovery key that must work, the remaining devices that created or received it, and copies of removed ones. */
-  recovery?: { readonly code: string; readonly knownBy: Set<E2eeDevice>; readonly seenBy: E2eeDevice[] };
+  recovery?: {
+    readonly code: string;
+    readonly knownBy: Set<E2eeDevice>;
+    readonly seenBy: E2eeDevice[];
+  };
   /** True if a key has stopped working and has not been replaced. */
   isKeyInvalid?: boolean;
   /** Earlier rows are unreadable because the account was reset. */
@@ -525,7 +529,8 @@ async function checkKeys(device: E2eeDevice): Promise<void> {
 }
 
 function isRotating({ storage }: E2eeDevice): boolean {
-  const { recovery, isChanging } = storage.get('e2ee/account')?.value as DeviceRecord;
+  const { recovery, isChanging } = (storage.get('e2ee/account')?.value ??
+    {}) as Partial<DeviceRecord>;
   const owesCommits = [...storage.values()].some(({ key }) => key[1] === 'renew');
   return recovery?.exposed !== undefined || isChanging === true || owesCommits;
 }

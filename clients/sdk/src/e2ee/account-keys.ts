@@ -3,7 +3,7 @@
  * device to device. This device either has the keys (`ready`) or is waiting to be linked (`locked`).
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
-import type { DeviceId, UserId } from '../protocol/contract.ts';
+import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
 import { addVaultKey, createSecrets } from './account-secrets.ts';
@@ -49,6 +49,7 @@ import {
   PACKAGES,
   readVaultNumber,
 } from './own-packages.ts';
+import { RecoveryActions } from './recovery-actions.ts';
 import { readRecoveryId } from './recovery-entry.ts';
 import type { PublishedKey } from './published-key.ts';
 import { RecoveryKeys } from './recovery-keys.ts';
@@ -85,6 +86,7 @@ const TRIES_MAX = 5;
 
 export class AccountKeys {
   readonly renewal: VaultKeyRenewal;
+  readonly recoveryActions: RecoveryActions;
   readonly #options: AccountKeysOptions;
   readonly #vault: Vault;
   readonly #packages: OwnPackages;
@@ -143,6 +145,17 @@ export class AccountKeys {
       save: (recovery) => this.#save({ recovery }),
       buildHandover: () => this.#buildHandover(this.#getSecrets()),
       listRecipients: () => this.#listRecipients(),
+    });
+    this.recoveryActions = new RecoveryActions({
+      recovery: this.#recovery,
+      queue: this.#queue,
+      check: () => this.#check(),
+      beginUse: () => this.beginUse(),
+      requireUnlocked: () => this.#requireUnlocked(),
+      isLocked: () => this.#isLocked,
+      isRenewalEnabled: () => this.renewal.isEnabled,
+      hasRecovery: () => options.state.get().hasRecovery,
+      reportValid: () => this.#setState({ hasRecovery: true, recoveryProblem: undefined }),
     });
     this.renewal = new VaultKeyRenewal({
       client,
@@ -316,47 +329,6 @@ export class AccountKeys {
     const [newest] = this.#requireUnlocked().vaultKeys;
     if (newest === undefined) throw lockedError();
     return this.#vault.put(name, await encryptEntry(name, bytes, newest), version);
-  }
-
-  async newRecoveryCode(): Promise<string> {
-    await this.check();
-    await this.beginUse();
-    return this.#queue.run(async () => {
-      this.#requireUnlocked();
-      return this.#recovery.create(async () => {
-        // The key has already replaced the former one, so a failed check must not hide its code.
-        try {
-          await this.#check();
-          // A concurrent renewal sees the record that the first check published, or this check sees its vault key.
-          if (this.renewal.isEnabled) await this.#check();
-        } catch {
-          this.#setState({ hasRecovery: true, recoveryProblem: undefined });
-        }
-        if (this.#isLocked || !this.#options.state.get().hasRecovery)
-          throw new ClientError('VERSION_CONFLICT', 'another device changed the keys: try again');
-      });
-    });
-  }
-
-  confirmRecoveryCode(code: string): Promise<void> {
-    return this.#queue.run(async () => {
-      await this.#check();
-      this.#requireUnlocked();
-      await this.#recovery.vouch(code, await this.#recovery.readEntry());
-      await this.#check();
-      const { hasRecovery } = this.#options.state.get();
-      if (!hasRecovery || !(await this.#recovery.survivesRotation('others')))
-        throw badCodeError('belongs to a recovery key that has been replaced');
-    });
-  }
-
-  wouldInvalidateRecovery(removed: readonly DeviceId[] | 'others'): Promise<boolean> {
-    return this.#queue.run(async () => {
-      await this.#check();
-      if (!this.#options.state.get().hasRecovery) return false;
-      // A locked device does not know which device will rotate the keys.
-      return this.#isLocked || !(await this.#recovery.survivesRotation(removed));
-    });
   }
 
   /**

@@ -314,7 +314,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   async newRecoveryCode(): Promise<string> {
     if (this.#delegate) return this.#delegate.newRecoveryCode();
     const { account } = await this.#requireOpen();
-    const code = await account.newRecoveryCode().catch((error: unknown) => {
+    const code = await account.recoveryActions.create().catch((error: unknown) => {
       // The server may have stored the new key. The check retires it and reports the problem.
       this.online();
       throw error;
@@ -326,13 +326,14 @@ class Encryption implements EndToEnd, EncryptionPort {
   async confirmRecoveryCode(code: string): Promise<void> {
     if (this.#delegate) return this.#delegate.confirmRecoveryCode(code);
     if (this.isLocked()) return this.recover(code);
-    await (await this.#requireOpen()).account.confirmRecoveryCode(code);
+    await (await this.#requireOpen()).account.recoveryActions.confirm(code);
   }
 
   async wouldInvalidateRecovery(removed: readonly DeviceId[] | 'others'): Promise<boolean> {
     if (this.#delegate) return this.#delegate.wouldInvalidateRecovery(removed);
     const wasLocked = this.isLocked();
-    const result = await (await this.#requireOpen()).account.wouldInvalidateRecovery(removed);
+    const { account } = await this.#requireOpen();
+    const result = await account.recoveryActions.wouldInvalidate(removed);
     if (wasLocked && !this.isLocked()) this.#unlock();
     return result;
   }
