@@ -288,7 +288,18 @@ function findHit(
   const senderUserId = isZero(sender) ? '' : encodeId('usr', sender);
   const files = kind === 'media' ? (content.message?.attachments ?? []) : [];
   const media = files.filter(isMedia).map((file) => ({ ...file, preview: new Uint8Array() }));
-  return { conversationId, sequence, senderUserId, timeMs, ...shown, media, channelName };
+  const lifetimeMs = content.message?.expireAfterMs ?? 0;
+  const expireTimeMs = lifetimeMs && timeMs + lifetimeMs;
+  return {
+    conversationId,
+    sequence,
+    senderUserId,
+    timeMs,
+    ...shown,
+    media,
+    channelName,
+    expireTimeMs,
+  };
 }
 
 /** An exact match of the whole query ranks highest, followed by whole-word matches. */

@@ -73,6 +73,7 @@ export interface StoreReadsDependencies {
   readonly local?: { readonly units: StoreReadsDependencies['shards'] };
   /** The configured epoch. No shard has a later one. */
   readonly epoch?: number;
+  readonly limits?: { readonly historyMs: number };
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
@@ -105,6 +106,11 @@ export class StoreReads {
     for (const { machine } of local?.units ?? shards)
       this.#epoch = Math.max(this.#epoch, machine.settings.epoch);
     return this.#epoch;
+  }
+
+  /** The operator's retention period, or 0 if there is none. */
+  get historyMs(): number {
+    return this.#deps.limits?.historyMs ?? 0;
   }
 
   getShard(raw: Uint8Array): number {

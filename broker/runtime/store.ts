@@ -445,7 +445,7 @@ export class Store implements Metered {
         this.#peers.awaitDelivery(replica, question, answered),
     });
     const { epoch } = this.options.settings;
-    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits, epoch });
+    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits, epoch, limits });
     this.gateways.serve({
       ...deps,
       ...arrays,

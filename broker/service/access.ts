@@ -6,6 +6,7 @@ import { getApplication } from '../../core/rules/application.ts';
 import { isZero } from '../../core/bytes.ts';
 import { isSystemUser } from '../../core/rules/system-user.ts';
 import { ParleyError } from '../../core/errors.ts';
+import { getRetentionMs } from '../../core/rules/retention.ts';
 import type { ConversationView, MyView } from '../conversation/contract.ts';
 import { parseConversationRef, type ReadContext } from './read-context.ts';
 import { quarantinedError } from '../../core/quarantine-error.ts';
@@ -23,6 +24,8 @@ export interface ReadableConversation {
   readonly keysFrom?: number;
   /** The messages after `first` that the caller has hidden. */
   readonly hidden: ReadonlySet<number>;
+  /** The conversation's retention period, or 0 if it keeps messages forever. */
+  readonly keptMs?: number;
   readonly index: number;
 }
 
@@ -48,7 +51,18 @@ export async function openReadable(
   const first = Math.max(historyFrom, 1);
   const slot = view.findSlot(caller.user);
   const { head } = view;
-  return { raw: named.raw, slot, view, head, first, keysFrom, hidden: new Set(hidden), index };
+  const keptMs = getRetentionMs(view.keeping, reads.historyMs);
+  return {
+    raw: named.raw,
+    slot,
+    view,
+    head,
+    first,
+    keysFrom,
+    keptMs,
+    hidden: new Set(hidden),
+    index,
+  };
 }
 
 /**

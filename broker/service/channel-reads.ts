@@ -6,6 +6,7 @@ import { ROW_FLAG, RowView } from '../../core/commands/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as link from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type * as api from '../../proto/gen/parley/client/v1/channels_pb.ts';
+import { getRetentionMs } from '../../core/rules/retention.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
 import { unknownConversationError, type ReadableConversation } from './access.ts';
@@ -99,6 +100,7 @@ async function openChannel(
     head: view.head,
     first: view.firstKept,
     hidden: new Set(),
+    keptMs: getRetentionMs(view.keeping, reads.historyMs),
     index,
   };
 }

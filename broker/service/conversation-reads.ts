@@ -70,7 +70,10 @@ async function getConversation(
   const last = await findNewestVisible(reads, readable, readable.view.lastMessageSequence);
   const view = await reads.loadConversation(readable.raw);
   return {
-    response: view === undefined ? {} : toConversationFields(view, caller.user, last),
+    response:
+      view === undefined
+        ? {}
+        : toConversationFields(view, caller.user, last, context.reads.historyMs),
     index: readable.index,
   };
 }
@@ -232,7 +235,12 @@ async function readViews(
   const conversations: (Sparse<Conversation> | undefined)[] = raws.map(() => undefined);
   await context.reads.loadConversations(raws, (i, view) => {
     if (view?.getMembership(context.caller.user) === 'member')
-      conversations[i] = toConversationFields(view, context.caller.user, last[i]);
+      conversations[i] = toConversationFields(
+        view,
+        context.caller.user,
+        last[i],
+        context.reads.historyMs,
+      );
   });
   const places = raws.map((_, i) => i).filter((i) => conversations[i] !== undefined);
   return {

@@ -6,6 +6,7 @@ import { encodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { NOTIFY_OVERRIDE } from '../../core/commands/command.ts';
 import { BUILT_IN } from '../../core/rules/application.ts';
 import { listLocked } from '../../core/rules/property-locks.ts';
+import { getRetentionMs } from '../../core/rules/retention.ts';
 import { ROLES } from '../../core/commands/facts.ts';
 import { isZero, sameBytes } from '../../core/bytes.ts';
 import {
@@ -99,6 +100,8 @@ export interface Reader {
   readonly slot: number;
   /** The messages that the reader has hidden. */
   readonly hidden?: ReadonlySet<number>;
+  /** The conversation's retention period, or 0 if it keeps messages forever. */
+  readonly keptMs?: number;
 }
 
 /** Renders a message with its edits, deletion and reactions applied. */
@@ -131,6 +134,7 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
       ...changes,
       threadRoot: row.has(ROW_FLAG.threadOnly) ? row.threadRoot : 0,
       deleted: true,
+      expired: hasExpired(row, overlay, reader.keptMs),
       content: getErasedBody(row),
     };
   return {
@@ -139,6 +143,11 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
     ...(row.bodyKind === BODY_KIND.sealed && { changeSequence: row.sequence }),
     content: overlay.body.length === 0 ? row.body : buildEditedContent(overlay.body, row.body),
   };
+}
+
+/** An overlay does not record who deleted its message, but a deletion at the end of the message's life is an expiry. */
+function hasExpired(row: RowView, { changeTimeMs }: Overlay, keptMs = 0): boolean {
+  return changeTimeMs >= Math.min(row.dueMs || Infinity, row.timeMs + (keptMs || Infinity));
 }
 
 /** Returns the thread's summary, and the change sequence, which also rises when a reply is deleted. */
@@ -175,8 +184,9 @@ export function toConversationFields(
   view: ConversationView,
   user: Uint8Array,
   last?: CurrentRow,
+  historyMs = 0,
 ): Fields<Conversation> {
-  const fields = toStandardFields(view, user, last);
+  const fields = toStandardFields(view, user, last, historyMs);
   return view.applicationBytes === 0 ? fields : { ...fields, ...toApplicationFields(view) };
 }
 
@@ -194,9 +204,14 @@ function toStandardFields(
   view: ConversationView,
   user: Uint8Array,
   last?: CurrentRow,
+  historyMs = 0,
 ): Fields<Conversation> {
   const me = view.me(user);
-  const reader = { raw: view.conversation, slot: view.findSlot(user) };
+  const reader = {
+    raw: view.conversation,
+    slot: view.findSlot(user),
+    keptMs: getRetentionMs(view.keeping, historyMs),
+  };
   const peer = view.kind === 'direct' ? view.peer(user) : undefined;
   const peerMarks = peer === undefined ? undefined : view.member(peer, user);
   const { channel, topic, archived, messageTimerMs, membersCanPin, membersCanSetTopic } =

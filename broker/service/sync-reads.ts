@@ -121,7 +121,7 @@ async function readFirstPage(
   return {
     messages: rows.map((row) => renderMessage(at, row)),
     hole: isWhole ? undefined : { after, before: oldest.sequence },
-    conversation: toConversationFields(view, caller.user, last),
+    conversation: toConversationFields(view, caller.user, last, context.reads.historyMs),
     members: view.kind === 'group' ? renderMembers(view, listMemberIds(view)) : [],
     receipts: getPeerReceipts(view, caller.user),
     counts: view.kind === 'group' ? countOwnReceipts(context, view, rows) : [],

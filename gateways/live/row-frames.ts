@@ -70,7 +70,8 @@ export class RowFrames implements RowEvent {
 
   #encodeRow(format: Format, form: 'full' | 'stub'): Buffer {
     const { conversationId, epoch, head } = this;
-    const isBare = form === 'stub' || this.#view.has(ROW_FLAG.redacted);
+    // The sender needs the body of an expiring message, because the server may have added the conversation's timer.
+    const isBare = (form === 'stub' && this.#view.dueMs === 0) || this.#view.has(ROW_FLAG.redacted);
     const body = isBare ? undefined : this.#getBody();
     if (format === 'proto') return encodeRowProto(this.#view, this.#place, body);
     const fields = this.#getFields();

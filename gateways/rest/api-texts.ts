@@ -362,6 +362,7 @@ Message.editCount: 0 if the only edit added a link preview within a minute and c
 Message.changeSequence: The sequence of the last row that changed the message, or its own sequence if it is unchanged.
 Message.thread: Set if the message has thread replies, or if the caller follows its thread.
 Message.threadRoot: Set on a deleted reply that appeared only in its thread, because the content that named the root is gone.
+Message.expired: Set with \`deleted\` if the message's expiry or retention removed it. Do not show a placeholder for such a message.
 Thread: A summary of the replies to a message, and the caller's own state in the thread.
 Thread.replyCount: The number of replies that are not deleted.
 Thread.lastSequence: The sequence and time of the latest reply.
@@ -413,6 +414,7 @@ SearchMessagesResponse.incomplete: True if this page could not search some messa
 SearchHit.snippet: The text around the first match.
 SearchHit.media: The message's photos and videos, without previews. Set only in a search for the kind \`media\`.
 SearchHit.channelName: Set only if the message is in a channel that you have not joined. Open it with \`Channels.Preview\`.
+SearchHit.expireTimeMs: When the message disappears, or 0 if it has no expiry.
 Highlight: A match, as a range of the snippet in UTF-16 code units.
 ListRowsResponse.cursor: Pass the cursor to the next call until its sequence reaches \`head\`. A page holds at most 512 KiB, so a short page is not always the last.
 ListReactionsRequest.emoji: Returns only users who reacted with this emoji. If empty, returns all users who reacted.

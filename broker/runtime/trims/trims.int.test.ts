@@ -8,6 +8,7 @@ import { setOriginTime } from '../../../core/commands/origin-time.ts';
 import { RowView } from '../../../core/commands/row.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
 import { testId, buildMarkCommand, buildSendCommand } from '../../conversation/test-kit.ts';
+import { renderMessage } from '../../service/render.ts';
 import type { CurrentRow } from '../contract.ts';
 import { StampClock } from '../log/stamp-clock.ts';
 import {
@@ -61,6 +62,20 @@ describe('expiring messages', () => {
     await advanceTime(node, 30_000);
     assert.equal(isStored(node, SECRET), false);
     assert.equal((await readRows(node)).length, 3, 'once');
+  });
+
+  it('are reported as expired, like messages past their retention period', async () => {
+    const node = await TestNode.create({ limits: { historyMs: KEPT_MS } });
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1));
+    gateway.command(buildMessage(2, { expireAfterS: 1 }));
+    await node.waitForFlush();
+    await advanceTime(node, 90_000);
+    const rows = (await readRows(node)).slice(0, 2);
+    const listExpired = (keptMs: number): unknown[] =>
+      rows.map((row) => renderMessage({ raw: DIRECT, slot: 0, keptMs }, row).expired);
+    assert.deepEqual(listExpired(node.store.reads.historyMs), [true, true]);
+    assert.deepEqual(listExpired(HOUR_MS), [false, true]);
   });
 
   it('stay, like messages past their retention period, while the store waits for legal holds', async () => {

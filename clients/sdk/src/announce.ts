@@ -42,6 +42,7 @@ export function emitSyncEvents(
 ): void {
   for (const conversationId of outcome.removed) events.emit('removed', { conversationId });
   for (const conversationId of outcome.deleted ?? []) events.emit('deleted', { conversationId });
+  for (const erased of outcome.erased?.values() ?? []) events.emit('erased', erased);
   if (isLive) for (const arrived of outcome.arrived) announce(client, events, arrived);
   for (const conversationId of outcome.touched) events.emit('changed', { conversationId });
 }

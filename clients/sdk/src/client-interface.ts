@@ -76,6 +76,13 @@ export interface Events {
   };
   /** A conversation's cached messages or state changed. */
   changed: { readonly conversationId: ConversationId };
+  /** Messages expired or were deleted. Remove your own copies of them. The event can repeat for a message. */
+  erased: {
+    readonly conversationId: ConversationId;
+    readonly sequences: readonly Sequence[];
+    /** The files of those messages that this device had. */
+    readonly mediaIds: readonly string[];
+  };
   /** A message sent from this client was rejected. */
   failed: {
     readonly conversationId: ConversationId;
@@ -154,6 +161,8 @@ export interface FoundMessage {
   readonly media?: readonly Attachment[];
   /** Set only if the message is in a channel that you have not joined. Open it with `previewChannel`. */
   readonly channelName?: string;
+  /** When the message disappears, according to the server's clock. */
+  readonly expireTimeMs?: number;
 }
 
 export interface Found {

@@ -163,6 +163,8 @@ export interface ConversationRow {
     readonly unreadable?: true;
     readonly deleted: boolean;
     readonly timeMs: number;
+    /** When the message disappears, according to the server's clock. `last` is then absent. */
+    readonly expireTimeMs?: number;
     readonly state?: Store<SendState>;
   };
   readonly timeMs: number;

@@ -12,6 +12,7 @@ export class Emitter {
     changed: new Set(),
     removed: new Set(),
     deleted: new Set(),
+    erased: new Set(),
     wiped: new Set(),
     signedOut: new Set(),
     replaced: new Set(),

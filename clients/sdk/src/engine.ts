@@ -24,10 +24,15 @@ import { SavedDraft } from './local/draft.ts';
 import { Emitter } from './emitter.ts';
 import { checkSession, isRevocation, type WipeScope } from './erasure/check-session.ts';
 import { deletePhotoCache } from './erasure/photo-cache.ts';
-import { checkUncachedConversations, dropUnsentData } from './erasure/unsent-data.ts';
+import {
+  checkUncachedConversations,
+  dropExpiredChanges,
+  dropUnsentData,
+} from './erasure/unsent-data.ts';
 import { ClientError } from './protocol/errors.ts';
 import { Focus } from './local/focus.ts';
 import { GroupCreator } from './local/group-creator.ts';
+import { ExpiryScheduler } from './sync/expiry-scheduler.ts';
 import { History } from './sync/history.ts';
 import { type HostPort, platformHost } from './host.ts';
 import { directConversationId, keyedConversationId } from './protocol/ids.ts';
@@ -41,6 +46,7 @@ import type {
   EncryptionAccess,
   ReadRange,
 } from './encrypted/encryption-interface.ts';
+import { getExpireTimeMs } from './log/expiry.ts';
 import { Markers } from './local/markers.ts';
 import type { MessageBatch } from './log/message-batch.ts';
 import { MySettings } from './local/my-settings.ts';
@@ -90,6 +96,7 @@ export class Engine implements ViewContext {
   readonly people: UserStore;
   readonly myself: CurrentUser;
   readonly history: History;
+  readonly expiry: ExpiryScheduler;
   readonly markedUnread: MarkedUnread = new MarkedUnread();
   readonly unread: Derived<UnreadCounts>;
   readonly encrypted: Encrypted | undefined;
@@ -118,6 +125,8 @@ export class Engine implements ViewContext {
   /** The last of the wipes and stops during a cleanup, which run one at a time. Never rejects. */
   #cleanupStep: Promise<void> = Promise.resolve();
   #isSigningOut = false;
+  /** True while this tab owns the cache and has loaded all of its conversations. */
+  #isSyncing = false;
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -132,6 +141,11 @@ export class Engine implements ViewContext {
     this.#own = new LocalState(this.#store, () => this.tabs?.session?.sharing);
     this.account = new Account(this.#own, options);
     this.connection = this.#createConnection();
+    this.expiry = new ExpiryScheduler(this.host, this.#store, {
+      isReady: () => this.isReady(),
+      reconnect: () => this.connection.reconnect(),
+    });
+    this.expiry.subscribe((nowMs) => this.#expire(nowMs));
     this.people = new UserStore({
       store: this.#store,
       host: this.host,
@@ -197,6 +211,7 @@ export class Engine implements ViewContext {
     this.#lifecycle = this.#createLifecycle();
     this.connection.state.subscribe(() => this.#views.refreshLists());
     this.on('deleted', ({ conversationId }) => this.#onDeleted(conversationId));
+    this.on('erased', ({ conversationId }) => this.#dropUnsent(conversationId));
     // A send that was in flight during a deletion can be canceled only after it has failed.
     this.on('failed', ({ conversationId }) =>
       queueMicrotask(() => this.#dropUnsent(conversationId)),
@@ -391,7 +406,9 @@ export class Engine implements ViewContext {
   }
 
   #dropUnsent(id: ConversationId): void {
-    if (!this.#lifecycle.isPassive) dropUnsentData(this, this.getLog(id));
+    if (this.#lifecycle.isPassive) return;
+    dropUnsentData(this, this.getLog(id));
+    dropExpiredChanges(this, id).catch(() => undefined);
   }
 
   #createLifecycle(): Lifecycle {
@@ -403,6 +420,7 @@ export class Engine implements ViewContext {
       host: this.host,
       locks,
       tabs: this.tabs,
+      expiry: this.expiry,
       lockName: (userId) => `parley:${url}:${userId}`,
       hooks: {
         onIdentified: (userId) => this.account.user.set({ userId }),
@@ -447,7 +465,20 @@ export class Engine implements ViewContext {
       if (read !== undefined) this.getLog(id)?.read(read);
       this.#settings.apply(id);
       this.#directs.changed(id);
+      this.expiry.watch([this.getLog(id)?.resource.lastMessage]);
     }
+  }
+
+  #expire(nowMs: number): void {
+    for (const { resource } of this.#sync.machine.logs.values()) {
+      const timeMs = getExpireTimeMs(resource.lastMessage);
+      if (timeMs > nowMs) this.expiry.schedule(timeMs);
+    }
+    if (this.#isSyncing) this.#sync.push({ is: 'due' });
+    // A follower gets the leader's changes, and must not remove a message that the leader keeps.
+    else if (!this.#proxy)
+      for (const erased of this.#views.expire(nowMs)) this.#events.emit('erased', erased);
+    else this.#views.refreshLists();
   }
 
   #onLoaded(loaded: LoadedCache): void {
@@ -459,6 +490,8 @@ export class Engine implements ViewContext {
     this.connection.restore(loaded.transports);
     if (!this.mayWrite()) return;
     for (const log of this.#sync.machine.logs.values()) dropUnsentData(this, log);
+    this.#isSyncing = !this.#proxy;
+    this.expiry.schedule(0);
     this.connection.start();
     this.tabs?.lead();
   }
@@ -466,6 +499,7 @@ export class Engine implements ViewContext {
   #onPassive(): Promise<void> {
     this.connection.patchState({ readOnly: true, passive: true });
     const halted = this.#halt('REPLACED');
+    this.expiry.schedule(0);
     this.tabs?.resign(halted);
     this.#events.emit('replaced', {});
     return halted;
@@ -482,6 +516,7 @@ export class Engine implements ViewContext {
 
   /** Stops all activity but keeps the visible state. */
   async #halt(reason: Reason | undefined): Promise<void> {
+    this.#isSyncing = false;
     this.connection.stop(reason);
     this.people.stop();
     this.focus.stop();
@@ -669,6 +704,7 @@ export class Engine implements ViewContext {
 
   #onReady(ready: Ready): void {
     this.account.ready(ready);
+    this.expiry.setServerTime(ready.serverTimeMs);
     this.#sync.push({ is: 'ready', ready });
     this.#sealed?.online();
     this.outbox.connected(ready.serverTimeMs);
@@ -720,7 +756,9 @@ export class Engine implements ViewContext {
       this.#directs.changed(id);
       const log = this.getLog(id);
       if (log !== undefined) this.#own.confirmRead(id, log.receipts.reported.read);
+      this.expiry.watch([log?.resource.lastMessage]);
     }
+    for (const changed of messages.changed().values()) this.expiry.watch(changed.values());
     this.#views.onSynced(outcome, messages);
     this.markedUnread.onSynced?.();
     this.connection.setUnavailable(this.#sync.machine.unavailable);

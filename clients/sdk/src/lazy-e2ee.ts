@@ -168,6 +168,7 @@ function createConversations(loader: Loader, context: EncryptionContext): Encryp
       peek() || needsEncryption(batch, context)
         ? run((loaded) => loaded.open(batch, puts))
         : undefined,
+    expire: async (...args) => peek()?.expire(...args),
     intercept<T>(method: string, request: unknown) {
       if (!INTERCEPTED.test(method)) return undefined;
       const call = (loaded?: EncryptedConversations): Promise<T> =>

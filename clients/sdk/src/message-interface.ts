@@ -92,6 +92,10 @@ export interface Quote {
   /** Set only for a call's message, so that `summarizeMessage` can translate it. */
   readonly custom?: { readonly schema: string; readonly data: string };
   readonly deleted?: boolean;
+  /** Set with `deleted` if a timer or retention removed the message. */
+  readonly expired?: boolean;
+  /** When the message disappears, according to the server's clock. */
+  readonly expireTimeMs?: number;
   /** Set if the message is a thread reply. */
   readonly threadRoot?: Sequence;
 }
@@ -111,6 +115,8 @@ export interface MessageRow {
   /** Absent if the message was deleted. `replyTo` is given as a sequence number. */
   readonly content?: TextMessage;
   readonly deleted: boolean;
+  /** Set with `deleted` if a timer or retention removed the message. Only the root of a thread then keeps its row. */
+  readonly expired?: boolean;
   readonly edited: boolean;
   readonly editTimeMs?: number;
   readonly reactions: readonly ReactionCount[];

@@ -210,7 +210,9 @@ export class BatchDecryption {
       if (sealed === undefined) continue;
       // The conversation list keeps returning the same last message, so reuse the decrypted copy.
       const isHeld = last?.sequence === row.sequence && last.content?.message !== undefined;
-      if (isHeld) row[at] = { message: last.content.message };
+      // The sender's own copy has only a guess of the timer that the server applied.
+      if (isHeld && last.content.message.expireAfterMs === (sealed.expireAfterMs || undefined))
+        row[at] = { message: last.content.message };
       else {
         const { sequence, timeMs, senderUserId, clientMessageId } = row;
         const known = { sequence, timeMs, senderUserId, clientMessageId, sealed };
@@ -374,7 +376,9 @@ export class BatchDecryption {
         const held = value as Message;
         const { sequence, deleted } = held;
         if (!targets.has(sequence)) continue;
-        if (deleted === true) this.gone.push({ from: sequence, through: sequence });
+        // The device's clock may be wrong, so an expiry does not delete edits on the server.
+        if (deleted === true)
+          (held.expired ? this.hidden : this.gone).push({ from: sequence, through: sequence });
         else {
           const current = this.#withChanges(held, this.#changes.of(sequence));
           if (this.#mentions.track(current, 'changed')) this.#isTouched = true;

@@ -46,7 +46,7 @@ import type {
   EncryptedConversations,
   ReadRange,
 } from './encryption-interface.ts';
-import { SealedRecords } from './sealed-records.ts';
+import { removeReferences, SealedRecords } from './sealed-records.ts';
 import { type DisclosedContent, getDisclosedContent } from './disclosed-content.ts';
 import { StoredChanges } from './stored-changes.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
@@ -186,6 +186,22 @@ class LiveEncryptedConversations implements EncryptedConversations {
 
   open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined {
     return this.#decryptor.open(batch, puts);
+  }
+
+  /** The server still has the edits, which expire by themselves. A wrong device clock must not delete them. */
+  async expire(
+    id: ConversationId,
+    sequences: readonly Sequence[],
+    puts: StorePut<CacheTable>[],
+  ): Promise<void> {
+    await this.#records.load();
+    const record = this.#records.peek(id);
+    if (record === undefined) return;
+    const changes = new StoredChanges(this.#context.store, id);
+    for (const sequence of sequences)
+      removeReferences(record, { from: sequence, through: sequence });
+    puts.push(...(await changes.listRemovals(sequences, puts)), this.#records.toPut(id));
+    this.#search.changed(id);
   }
 
   info(id: ConversationId): ReturnType<EncryptedConversations['info']> {

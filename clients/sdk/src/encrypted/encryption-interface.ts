@@ -85,6 +85,7 @@ export type EncryptionAccess = Pick<
   | 'drafts'
   | 'signals'
   | 'open'
+  | 'expire'
   | 'info'
   | 'isEncrypted'
   | 'checkRead'

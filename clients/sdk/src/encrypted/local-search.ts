@@ -4,6 +4,7 @@
  */
 import type { Found, FoundMessage } from '../client-interface.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
+import { pickExpireTime } from '../log/expiry.ts';
 import { findHoles } from '../log/ranges.ts';
 import type { Attachment, ConversationId, Message } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
@@ -53,6 +54,7 @@ interface CachedText {
   readonly sequence: number;
   readonly timeMs: number;
   readonly texts: readonly SearchableText[];
+  readonly expiry?: { readonly expireTimeMs?: number };
 }
 
 /** Limitation: the maximum number of hits. Older hits are not shown. */
@@ -158,7 +160,7 @@ export class LocalSearch {
         if (kind !== '' && !isOfKind(message, kind)) continue;
         const snippet = findSnippet(terms, texts);
         if (snippet === undefined) continue;
-        const found = { conversationId: log.id, sequence, timeMs, ...snippet };
+        const found = { conversationId: log.id, sequence, timeMs, ...snippet, ...held.expiry };
         const media = kind === 'media' ? { media: held.attachments.filter(isMedia) } : {};
         hits.push({ ...found, ...media, senderUserId: message.senderUserId });
       }
@@ -214,7 +216,8 @@ export class LocalSearch {
     this.#cancel ??= this.#context.client.host.after(HELD_MS, () => this.stop());
   }
 
-  #extractText({ sequence, timeMs = 0, senderUserId = '', content }: Message): CachedText[] {
+  #extractText(stored: Message): CachedText[] {
+    const { sequence, timeMs = 0, senderUserId = '', content } = stored;
     if (content?.sealed?.countable === true) {
       const gap = content.sealed.lost ? 'unavailable' : 'pending';
       const message = { senderUserId, content: {} };
@@ -224,6 +227,7 @@ export class LocalSearch {
     const { text, attachments = [], fallback = '' } = content.message;
     const files = attachments.map(({ name = '', mimeType = '' }) => ({ name, mimeType }));
     const message = { senderUserId, content: { message: { text, attachments: files, fallback } } };
-    return [{ message, attachments, sequence, timeMs, texts: toSearchableTexts(message) }];
+    const texts = toSearchableTexts(message);
+    return [{ message, attachments, sequence, timeMs, texts, expiry: pickExpireTime(stored) }];
   }
 }

@@ -54,6 +54,20 @@ export class StoredChanges {
     return removed;
   }
 
+  /** Returns the writes that remove the changes to these messages, including those that `pending` would store. */
+  async listRemovals(
+    messages: readonly Sequence[],
+    pending: readonly StorePut<CacheTable>[],
+  ): Promise<StorePut<CacheTable>[]> {
+    const keys = pending.filter(({ table }) => table === 'meta').map(({ key }) => key);
+    for (const span of toSpans(messages))
+      keys.push(...(await this.#read(span)).map(({ key }) => key));
+    const wanted = new Set<unknown>(messages);
+    return keys
+      .filter(([kind, id, message]) => kind === 'change' && id === this.#id && wanted.has(message))
+      .map((key) => ({ table: 'meta', key }));
+  }
+
   /** Returns the pending writes. Call it after all changes have been added. */
   getPuts(): readonly StorePut<CacheTable>[] {
     for (const [message, changes] of this.#loaded)

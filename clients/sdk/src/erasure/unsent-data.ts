@@ -1,10 +1,12 @@
-/** Removes what the user wrote for a conversation that has been deleted. */
+/** Removes what the user wrote for a conversation that has been deleted, or for a message that has expired. */
 import type { Connection } from '../connection/connection.ts';
 import type { HostPort } from '../host.ts';
 import type { LocalState } from '../local/local-state.ts';
 import { ConversationLog } from '../log/conversation-log.ts';
 import type { Outbox } from '../outbox/outbox.ts';
+import type { ConversationId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
+import type { History } from '../sync/history.ts';
 import type { Sync } from '../sync/sync.ts';
 import { pickChecks } from '../sync/pick-checks.ts';
 
@@ -32,6 +34,19 @@ export function checkUncachedConversations(
       sync.machine.adopt(ConversationLog.of({ conversationId, epoch, head }));
       sync.push({ is: 'gone', conversationId, checked: { isDeleted }, pushCount });
     });
+}
+
+/** A failed edit of an expired message has no row from which the user could discard it. */
+export async function dropExpiredChanges(
+  { outbox, history }: Pick<UnsentData, 'outbox'> & { readonly history: History },
+  id: ConversationId,
+): Promise<void> {
+  for (const { key, action, failed } of outbox.entries.getEntries(id)) {
+    if (!failed || !('target' in action) || !('sequence' in action.target)) continue;
+    const { sequence: from } = action.target;
+    const range = { from, through: from, limit: 1, isNewest: true };
+    if ((await history.readMessages(id, range))[0]?.expired) outbox.getRef(key)?.cancel();
+  }
 }
 
 /** This is idempotent. It also runs at startup, because the cache and this data cannot share a transaction. */

@@ -37,7 +37,14 @@ import {
 } from './message-merge.ts';
 import { RecentControls } from './recent-controls.ts';
 import { addSpan, cutAbove, cutBelow, type Ranges, type Span, findSpan } from './ranges.ts';
-import { NOTHING_UNREAD, type Unread, withArrival, withRead, withServerCount } from './unread.ts';
+import {
+  NOTHING_UNREAD,
+  type Unread,
+  withArrival,
+  withRead,
+  withRemoval,
+  withServerCount,
+} from './unread.ts';
 import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
 import { withSummary } from './thread-summary.ts';
 
@@ -54,6 +61,13 @@ export interface LogRecord {
   readonly isDoubtful?: true;
   /** Other members' markers. The server sends them once and does not resend them when a device resumes. */
   readonly others?: Watermarks;
+  readonly unconfirmed?: UnconfirmedExpiries | undefined;
+}
+
+/** The messages that expired according to the device's wall clock, and the latest of their expiry times. */
+interface UnconfirmedExpiries {
+  readonly ranges: Ranges;
+  readonly untilMs: number;
 }
 
 export interface RowContext {
@@ -76,6 +90,8 @@ export interface RowsOutcome {
   needsResource: boolean;
   /** The range of erased messages to remove from the cache. */
   trimmed?: Span;
+  /** The messages that these rows deleted, whether or not they are cached. */
+  erased?: Sequence[];
 }
 
 const ASIDE_MAX = 256;
@@ -94,6 +110,7 @@ export class ConversationLog {
    * the user has left it. Also true after a removal, until the server has reported whether it was a deletion.
    */
   isDoubtful: boolean;
+  unconfirmed: UnconfirmedExpiries | undefined;
   readonly receipts: ConversationReceipts = new ConversationReceipts();
   /** Out-of-order rows, buffered until a sync fetches the rows in between. */
   #buffered: LogRow[] = [];
@@ -114,6 +131,7 @@ export class ConversationLog {
     this.ranges = record.ranges;
     this.unread = record.unread;
     this.isDoubtful = record.isDoubtful === true;
+    this.unconfirmed = record.unconfirmed;
     this.#controls = new RecentControls(record.cursor);
     this.#applyPeerMarkers(record.resource);
     this.receipts.advance(record.others?.delivered ?? 0, record.others?.read ?? 0);
@@ -142,10 +160,21 @@ export class ConversationLog {
   }
 
   toRecord(): LogRecord {
-    const { resource, epoch, cursor, head, ranges, unread, first } = this;
+    const { resource, epoch, cursor, head, ranges, unread, first, unconfirmed } = this;
     const doubt = this.isDoubtful ? ({ isDoubtful: true } as const) : {};
     const others = this.receipts.watermarks;
-    return { resource, epoch, cursor, head, ranges, unread, first, others, ...doubt };
+    return {
+      resource,
+      epoch,
+      cursor,
+      head,
+      ranges,
+      unread,
+      first,
+      others,
+      ...doubt,
+      ...(unconfirmed && { unconfirmed }),
+    };
   }
 
   get isOnServer(): boolean {
@@ -239,6 +268,27 @@ export class ConversationLog {
 
   read(sequence: Sequence): void {
     this.unread = withRead(this.unread, sequence);
+  }
+
+  /** Stops counting and pinning a message that row `by` deleted. `by` is `Infinity` if it expired on this device. */
+  onRemoved(message: Message, by: Sequence, me: UserId): void {
+    const { sequence, content } = message;
+    const { pins } = this.resource;
+    if (pins?.includes(sequence))
+      this.resource = { ...this.resource, pins: pins.filter((pin) => pin !== sequence) };
+    if (message.senderUserId === me || !isCountable(content) || isThreadOnly(content)) return;
+    const mentions = Number(countsAsMention(content?.message?.text, me));
+    // Rows that have not been applied yet may include the server's own removal of an expired message.
+    const isCounted = Math.min(by - 1, this.cursor) >= this.unread.head;
+    this.unread = withRemoval(this.unread, { sequence, mentions, isCounted });
+  }
+
+  recordUnconfirmed(sequence: Sequence, expireTimeMs: number): void {
+    const { ranges = [], untilMs = 0 } = this.unconfirmed ?? {};
+    this.unconfirmed = {
+      ranges: addSpan(ranges, { from: sequence, through: sequence }),
+      untilMs: Math.max(untilMs, expireTimeMs),
+    };
   }
 
   /** Returns the sequence numbers of the cached messages that these rows modify. */
@@ -344,6 +394,11 @@ export class ConversationLog {
     if (held !== undefined)
       context.messages.set(target, applyControl(held, row, context.me, isBlocked));
     const last = this.resource.lastMessage;
+    if (row.body?.delete !== undefined || row.body?.trim?.deleted === true) {
+      const removed = held || (last?.sequence === target ? last : undefined);
+      if (removed !== undefined) this.onRemoved(removed, row.sequence, context.me);
+      if (target > 0) (outcome.erased ??= []).push(target);
+    }
     if (last !== undefined && last.sequence === target)
       this.resource = { ...this.resource, lastMessage: applyControl(last, row, context.me) };
     if (row.body?.trim === undefined || row.body.trim.deleted === true) return;
@@ -410,7 +465,11 @@ export class ConversationLog {
     const { messages } = context;
     const isHeld = findSpan(this.ranges, committed.sequence) !== undefined;
     if (!isHeld && committed.sequence < this.#controls.from) return;
-    messages.set(committed.sequence, pickNewer(messages.get(committed.sequence), committed));
+    const held = messages.get(committed.sequence);
+    // The message's row follows the commit, and has the timer that the server applied.
+    const own = withTimer(committed, this.resource.messageTimerMs);
+    const isKnown = held !== undefined && held.content?.sealed === undefined;
+    messages.set(committed.sequence, isKnown ? held : pickNewer(held, own));
     this.#controls.replay(committed.sequence, context);
     const message = messages.get(committed.sequence) ?? committed;
     this.head = Math.max(this.head, message.sequence);
@@ -490,6 +549,7 @@ export class ConversationLog {
       ? withSummary(fetched, { thread: fetched.thread, head: asOf })
       : fetched;
     context.messages.set(message.sequence, pickNewer(held, message));
+    if (held && message.deleted) this.onRemoved(held, message.changeSequence ?? 0, context.me);
     this.#controls.replay(message.sequence, context);
     if (message.senderUserId === context.me) outcome.own.push(message);
     else if (held === undefined && message.sequence > this.cursor) outcome.arrived.push(message);
@@ -552,6 +612,7 @@ export class ConversationLog {
     this.receipts.reset();
     this.unread = { ...NOTHING_UNREAD };
     this.#buffered = [];
+    this.unconfirmed = undefined;
     this.#lastPush = { number: 0, head: 0 };
     this.#controls.restart(this.cursor);
   }
@@ -566,6 +627,13 @@ export class ConversationLog {
   #applyPeerMarkers(resource: ConversationResource): void {
     this.receipts.advance(resource.peerDeliveredThrough ?? 0, resource.peerReadThrough ?? 0);
   }
+}
+
+function withTimer(committed: Message, timerMs = 0): Message {
+  const { message } = committed.content ?? {};
+  if (timerMs === 0 || message === undefined) return committed;
+  const expireAfterMs = Math.min(message.expireAfterMs || Infinity, timerMs);
+  return { ...committed, content: { message: { ...message, expireAfterMs } } };
 }
 
 /** An imported message counts as read, but the broker still makes it the preview. */

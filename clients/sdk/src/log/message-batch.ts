@@ -1,6 +1,7 @@
 /** The messages that a batch of sync events reads and changes. */
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
+import { pickExpireTime } from './expiry.ts';
 
 /** One conversation's messages: the cached messages, overlaid with this batch's changes. */
 export interface Messages {
@@ -14,6 +15,7 @@ export interface MessageSizeDelta {
   readonly sequence: Sequence;
   readonly timeMs: number;
   readonly bytes: number;
+  readonly expireTimeMs?: number;
 }
 
 export class MessageBatch {
@@ -47,6 +49,18 @@ export class MessageBatch {
     };
   }
 
+  /** Returns the current state of every message that the batch has read or changed. */
+  list(conversationId: ConversationId): Message[] {
+    const [cached = [], changed = []] = [this.#cached, this.#changed].map((all) =>
+      all.get(conversationId),
+    );
+    return [...new Map<Sequence, Message>([...cached, ...changed]).values()];
+  }
+
+  getCached(conversationId: ConversationId, sequence: Sequence): Message | undefined {
+    return this.#cached.get(conversationId)?.get(sequence);
+  }
+
   changed(): ReadonlyMap<ConversationId, ReadonlyMap<Sequence, Message>> {
     return this.#changed;
   }
@@ -57,7 +71,8 @@ export class MessageBatch {
       for (const [sequence, message] of messages) {
         const held = this.#cached.get(conversationId)?.get(sequence);
         const bytes = weightOf(message) - (held === undefined ? 0 : weightOf(held));
-        yield { conversationId, sequence, timeMs: message.timeMs ?? 0, bytes };
+        const { timeMs = 0 } = message;
+        yield { conversationId, sequence, timeMs, bytes, ...pickExpireTime(message) };
       }
   }
 

@@ -26,7 +26,13 @@ export function pickNewer(held: Message | undefined, incoming: Message): Message
   const step = getVersion(incoming) - getVersion(held);
   // Learning that a message is lost does not change its version.
   const isNowLost = step === 0 && incoming.content?.sealed?.lost && held.content?.sealed;
-  const newer = step > 0 || isNowLost ? incoming : held;
+  // The sender's own copy has only a guess of the timer that the server applied.
+  const isRetimed =
+    step === 0 && incoming.content?.message?.expireAfterMs !== held.content?.message?.expireAfterMs;
+  const picked = step > 0 || isNowLost || isRetimed ? incoming : held;
+  // An erased row does not reveal why it was erased.
+  const isExpired = !picked.expired && (held.expired || incoming.expired);
+  const newer = isExpired ? { ...picked, expired: true } : picked;
   const { thread, threadAsOf: head } =
     (incoming.threadAsOf ?? -1) < (held.threadAsOf ?? -1) ? held : incoming;
   return head === undefined || (thread === newer.thread && head === newer.threadAsOf)
@@ -80,7 +86,8 @@ export function applyControl(
 ): Message {
   const body = row.body;
   if (!isControl(body)) return applyReply(message, row, me, isSenderBlocked);
-  if (body?.delete !== undefined || body?.trim?.deleted === true)
+  if (body?.trim?.deleted === true) return { ...toTombstone(message, row.sequence), expired: true };
+  if (body?.delete !== undefined)
     return message.deleted === true ? message : toTombstone(message, row.sequence);
   if (row.sequence <= getVersion(message)) return message;
   if (body?.edit !== undefined) return applyEdit(message, row, body.edit.message);

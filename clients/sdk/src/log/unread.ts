@@ -106,6 +106,25 @@ export function withArrival(
   return { ...unread, since: [folded, ...since.slice(SINCE_MAX / 2)] };
 }
 
+/** Stops counting a message that is gone. `isCounted` is false if the server's count may already exclude it. */
+export function withRemoval(
+  unread: Unread,
+  removal: { sequence: number; mentions: number; isCounted: boolean },
+): Unread {
+  const { sequence } = removal;
+  const less = (count: number, by = removal.mentions): number => Math.max(0, count - by);
+  if (sequence <= unread.readThrough) return unread;
+  if (sequence <= unread.head)
+    return removal.isCounted
+      ? { ...unread, count: less(unread.count, 1), mentions: less(unread.mentions) }
+      : unread;
+  const entry = unread.since.find((each) => each.sequence >= sequence);
+  const since = unread.since.map((each) =>
+    each === entry ? { ...each, n: less(each.n, 1), mentions: less(each.mentions) } : each,
+  );
+  return { ...unread, since };
+}
+
 /** The marker never decreases. */
 export function withRead(unread: Unread, sequence: number): Unread {
   return sequence <= unread.readThrough ? unread : { ...unread, readThrough: sequence };

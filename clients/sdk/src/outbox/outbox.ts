@@ -150,7 +150,8 @@ export class Outbox {
     ]);
     const entries = storedEntries.map((pair) => withRetryableKeyFailure(pair.value as OutboxEntry));
     const lanes = storedLanes.map((pair) => pair.value as LaneRecord);
-    this.#clock = new ServerClock(this.#host, clock?.value as ClockRecord | undefined);
+    const record = clock?.value as ClockRecord | undefined;
+    this.#clock = new ServerClock(this.#host, record);
     let outboxId = (meta?.value as { outboxId?: string } | undefined)?.outboxId;
     const isNew = outboxId === undefined;
     if (outboxId === undefined) {
@@ -164,6 +165,8 @@ export class Outbox {
     this.#nextOrdinal = Math.max(0, ...entries.map((entry) => entry.ordinal)) + 1;
     this.#adoptRefs(entries);
     this.#isStopped = false;
+    // If the wall clock was set back, every start would otherwise begin at the recorded time again.
+    if (record && this.#host.nowMs() < record.wallMs) this.#setClock(record.serverMs);
     this.#step({ is: 'loaded', outboxId, isNew, entries, lanes });
     for (const entry of entries) this.#publishState(entry.key);
   }
@@ -296,12 +299,14 @@ export class Outbox {
 
   /** Called on connect, with the server's time if the server reported it. */
   connected(serverTimeMs: number | undefined): void {
-    if (serverTimeMs !== undefined) {
-      const value = this.#clock.update(serverTimeMs);
-      this.#write([{ table: 'meta', key: ['clock'], value }], () => undefined);
-    }
+    if (serverTimeMs !== undefined) this.#setClock(serverTimeMs);
     this.#step({ is: 'connected', serverMs: this.#clock.nowMs() });
     this.#files?.connected();
+  }
+
+  #setClock(serverMs: number): void {
+    const value = this.#clock.update(serverMs);
+    this.#write([{ table: 'meta', key: ['clock'], value }], () => undefined);
   }
 
   disconnected(): void {

@@ -16,10 +16,11 @@ export class ServerClock {
   readonly #host: Pick<HostPort, 'nowMs' | 'monotonicMs'>;
   #serverMs: number;
   #monotonicMs: number;
+  #wallMs: number;
 
   constructor(host: Pick<HostPort, 'nowMs' | 'monotonicMs'>, record?: ClockRecord) {
     this.#host = host;
-    const wallMs = host.nowMs();
+    const wallMs = (this.#wallMs = host.nowMs());
     this.#monotonicMs = host.monotonicMs();
     this.#serverMs =
       record === undefined ? wallMs : record.serverMs + Math.max(0, wallMs - record.wallMs);
@@ -29,10 +30,16 @@ export class ServerClock {
     return this.#serverMs + this.#host.monotonicMs() - this.#monotonicMs;
   }
 
+  /** Like `nowMs`, but includes sleep, which the monotonic clock can miss. Too late if the wall clock was set forward. */
+  getLatestMs(): number {
+    return Math.max(this.nowMs(), this.#serverMs + this.#host.nowMs() - this.#wallMs);
+  }
+
   /** Records a time reported by the server. */
   update(serverMs: number): ClockRecord {
     this.#serverMs = serverMs;
     this.#monotonicMs = this.#host.monotonicMs();
-    return { serverMs, wallMs: this.#host.nowMs() };
+    this.#wallMs = this.#host.nowMs();
+    return { serverMs, wallMs: this.#wallMs };
   }
 }

@@ -485,6 +485,8 @@ export interface Message extends ThreadFields {
   readonly editTimeMs?: number;
   readonly editCount?: number;
   readonly deleted?: boolean;
+  /** Set with `deleted` if a timer or retention removed the message. */
+  readonly expired?: boolean;
   readonly reactions?: readonly ReactionCount[];
   readonly changeSequence?: Sequence;
   readonly thread?: ThreadSummary;

@@ -991,6 +991,7 @@ type MessageInput = {
   readonly messageId?: string | undefined;
   readonly thread?: ThreadInput | undefined;
   readonly threadRoot?: number | undefined;
+  readonly expired?: boolean | undefined;
 };
 
 type EditInput = {
@@ -1999,6 +2000,7 @@ export type SearchHit = {
   readonly highlights?: readonly Highlight[];
   readonly media?: readonly Attachment[];
   readonly channelName?: string;
+  readonly expireTimeMs?: number;
 };
 
 export type QuietHours = {

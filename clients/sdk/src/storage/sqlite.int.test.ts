@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -54,6 +54,23 @@ describe('SQLite store', () => {
       }),
     );
   });
+
+  for (const mode of ['delete', 'wal'])
+    it(`leaves no text of an erased message in its files in ${mode} mode, while it is open`, async () => {
+      const store = createStore(join(folder, mode), `pragma journal_mode = ${mode}`);
+      const isStored = (): boolean =>
+        readdirSync(folder).some(
+          (name) => name.startsWith(mode) && readFileSync(join(folder, name)).includes('door code'),
+        );
+      await store.open();
+      const fence = await store.claim();
+      const put = { table: 'messages', key: ['a', 1] } as const;
+      await store.writeCache([{ ...put, value: { content: 'door code '.repeat(2_000) } }], fence);
+      assert.ok(isStored());
+      await store.writeCache([{ ...put, value: { deleted: true } }], fence);
+      assert.ok(!isStored());
+      await store.close();
+    });
 
   it('keeps its data after a full disk and a restart, and leaves no text in the file after a wipe', async () => {
     const path = join(folder, 'small');

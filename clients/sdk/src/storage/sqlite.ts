@@ -36,6 +36,7 @@ export function sqliteStore(connect: () => Promise<SqliteConnection>): StorePort
 class SqliteStore implements StorePort {
   readonly #connect: () => Promise<SqliteConnection>;
   #connection: SqliteConnection | undefined;
+  #hasWal = false;
   #queueTail: Promise<unknown> = Promise.resolve();
 
   constructor(connect: () => Promise<SqliteConnection>) {
@@ -46,6 +47,8 @@ class SqliteStore implements StorePort {
     return this.#enqueue(async () => {
       this.#connection ??= await this.#connect();
       await this.#connection.execAsync(SCHEMA);
+      const [row] = await this.#query<{ journal_mode: string }>('pragma journal_mode');
+      this.#hasWal = row?.journal_mode === 'wal';
     });
   }
 
@@ -84,6 +87,7 @@ class SqliteStore implements StorePort {
     await this.#enqueue(() =>
       this.#query('delete from records where name glob ?', `${database}/*`),
     );
+    await this.#emptyWal();
   }
 
   async #read(name: string, range: StoreRange): Promise<readonly StoredPair[]> {
@@ -131,6 +135,13 @@ class SqliteStore implements StorePort {
         batch,
       );
     });
+    // A tombstone replaces a message, or the preview in a conversation's record.
+    if (this.#hasWal && (hasDeletes || batch.includes('deleted'))) await this.#emptyWal();
+  }
+
+  /** If the app has turned on WAL mode, the log keeps earlier versions of each page until it is truncated. */
+  async #emptyWal(): Promise<void> {
+    if (this.#hasWal) await this.#enqueue(() => this.#query('pragma wal_checkpoint(truncate)'));
   }
 
   async #readFence(): Promise<number> {

@@ -5,7 +5,7 @@
  * other database and are never evicted.
  *
  * Invariant: a page's record is written in the same transaction as its messages, so the sizes are still correct after a
- * crash.
+ * crash. The record also has the page's next expiry time, so that expired messages are found without reading the others.
  */
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { MessageSizeDelta } from '../log/message-batch.ts';
@@ -31,6 +31,9 @@ const RECENT_PAGES_MIN = 4;
 const PAGE_ROWS = 64;
 /** The maximum number of pages evicted in one transaction. */
 const EXCESS_MAX = 32;
+const DUE_MAX = 16;
+/** JSON cannot hold `Infinity`. */
+const NEVER = Number.MAX_SAFE_INTEGER;
 
 export interface PageSpan {
   readonly conversationId: ConversationId;
@@ -43,6 +46,8 @@ interface Page {
   bytes: number;
   /** The time of the page's newest message. */
   timeMs: number;
+  /** No message in the page expires earlier. */
+  dueMs: number;
 }
 
 export class CachePages {
@@ -59,8 +64,13 @@ export class CachePages {
   load(pairs: readonly StoredPair[]): void {
     this.clear();
     for (const { key, value } of pairs) {
-      const { bytes, timeMs } = value as { bytes: number; timeMs: number };
-      const page = { conversationId: String(key[0]), number: Number(key[1]), bytes, timeMs };
+      // Earlier releases store no expiry time, so their pages are due for one scan.
+      const {
+        bytes,
+        timeMs,
+        dueMs = 0,
+      } = value as { bytes: number; timeMs: number; dueMs?: number };
+      const page = { conversationId: String(key[0]), number: Number(key[1]), bytes, timeMs, dueMs };
       this.#pages.set(getPageId(page), page);
       this.#bytes += bytes;
     }
@@ -81,10 +91,11 @@ export class CachePages {
    */
   track(messages: Iterable<MessageSizeDelta>): StorePut<CacheTable>[] {
     const touched = new Map<string, Page>();
-    for (const { conversationId, sequence, timeMs, bytes } of messages) {
+    for (const { conversationId, sequence, timeMs, bytes, expireTimeMs = NEVER } of messages) {
       const page = this.#getPage(conversationId, sequence);
       page.bytes = Math.max(0, page.bytes + bytes);
       page.timeMs = Math.max(page.timeMs, timeMs);
+      page.dueMs = Math.min(page.dueMs, expireTimeMs);
       this.#bytes = Math.max(0, this.#bytes + bytes);
       touched.set(getPageId(page), page);
     }
@@ -93,6 +104,29 @@ export class CachePages {
       if (page.bytes > 0) this.#pages.set(id, page);
     }
     return [...touched.values()].map((page) => toPut(page));
+  }
+
+  /** The earliest time at which a page is due. */
+  get nextDueMs(): number {
+    let dueMs = NEVER;
+    for (const page of this.#pages.values()) dueMs = Math.min(dueMs, page.dueMs);
+    return dueMs < NEVER ? dueMs : Infinity;
+  }
+
+  /** Returns the newest pages that may have expired messages, as many as fit in one transaction. */
+  findDue(nowMs: number): PageSpan[] {
+    const due = [...this.#pages.values()].filter(({ dueMs }) => dueMs <= nowMs);
+    return due
+      .sort((a, b) => b.timeMs - a.timeMs)
+      .slice(0, DUE_MAX)
+      .map(toPageSpan);
+  }
+
+  /** Records the next expiry time of a page that was scanned. Returns the page's record. */
+  setDue({ conversationId, span }: PageSpan, dueMs: number): StorePut<CacheTable> {
+    const page = this.#getPage(conversationId, span.from);
+    page.dueMs = Math.min(dueMs, NEVER);
+    return toPut(page);
   }
 
   /**
@@ -125,7 +159,13 @@ export class CachePages {
   }
 
   #getPage(conversationId: ConversationId, sequence: Sequence): Page {
-    const page = { conversationId, number: Math.floor(sequence / PAGE_ROWS), bytes: 0, timeMs: 0 };
+    const page = {
+      conversationId,
+      number: Math.floor(sequence / PAGE_ROWS),
+      bytes: 0,
+      timeMs: 0,
+      dueMs: NEVER,
+    };
     const held = this.#pages.get(getPageId(page));
     if (held !== undefined) return held;
     this.#pages.set(getPageId(page), page);
@@ -162,7 +202,9 @@ function toPageSpan({ conversationId, number }: Page): PageSpan {
 }
 
 /** Empty pages are not stored. */
-function toPut({ conversationId, number, bytes, timeMs }: Page): StorePut<CacheTable> {
+function toPut({ conversationId, number, bytes, timeMs, dueMs }: Page): StorePut<CacheTable> {
   const key = [conversationId, number];
-  return bytes > 0 ? { table: 'pages', key, value: { bytes, timeMs } } : { table: 'pages', key };
+  return bytes > 0
+    ? { table: 'pages', key, value: { bytes, timeMs, dueMs } }
+    : { table: 'pages', key };
 }

@@ -15,6 +15,8 @@ import { ClientError, getReason } from '../protocol/errors.ts';
 import { pickNewer } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
+import { applyExpiry } from '../log/expiry.ts';
+import type { ExpiryScheduler } from './expiry-scheduler.ts';
 import type { Sync } from './sync.ts';
 import type { SyncEvent } from './sync-machine.ts';
 
@@ -22,7 +24,7 @@ const PAGE_TRIES = 3;
 const COMPARED_PAGE_ROWS = 200;
 
 export interface HistoryHooks {
-  readonly client: Pick<ServerCalls, 'call'>;
+  readonly client: Pick<ServerCalls, 'call'> & { readonly expiry: ExpiryScheduler };
   sync(): Sync;
   entry(key: Key): OutboxEntry | undefined;
   /** Called for each fetched row that might have been sent by this user. */
@@ -63,7 +65,16 @@ export class History {
     const messages = pairs.map((pair) => pair.value as Message);
     if (o.isNewest) messages.reverse();
     unwritten.push(...this.#hooks.sync().getUnwritten(id));
-    return unwritten.length === 0 ? messages : mergeUnwritten(messages, unwritten, o);
+    return this.#expire(unwritten.length === 0 ? messages : mergeUnwritten(messages, unwritten, o));
+  }
+
+  /** Sync removes expired messages from the cache, but a read can come first. */
+  #expire(messages: readonly Message[]): readonly Message[] {
+    const { expiry } = this.#hooks.client;
+    const nowMs = expiry.nowMs();
+    const current = messages.map((message) => applyExpiry(message, nowMs));
+    expiry.watch(current);
+    return current;
   }
 
   /** Returns the cached message, or fetches it. */
@@ -95,7 +106,7 @@ export class History {
       const isTaken = await new Promise<boolean>((done) =>
         this.push({ is: 'page', conversationId: id, answer, covers, pushCount, done }),
       );
-      if (isTaken) return answer;
+      if (isTaken) return { ...answer, messages: this.#expire(answer.messages ?? []) };
     }
     throw new ClientError('BACKEND_UNAVAILABLE', 'the history is changing too fast');
   }

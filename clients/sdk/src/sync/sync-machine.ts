@@ -23,9 +23,10 @@ import type {
 import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messages.ts';
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
 import type { MessageBatch } from '../log/message-batch.ts';
+import { listMediaIds } from '../protocol/message-files.ts';
 import { PreviewAssembler, type PreviewUpdate } from './preview-assembler.ts';
 import { notifyLevel } from '../log/notify-level.ts';
-import { ALL_ROWS, type Span, findSpan } from '../log/ranges.ts';
+import { ALL_ROWS, type Ranges, type Span, findSpan } from '../log/ranges.ts';
 import { unreadCount } from '../log/unread.ts';
 
 /** The maximum number of cursors that the server accepts in one hello. */
@@ -78,11 +79,15 @@ export type SyncEvent =
       readonly checked?: { readonly isDeleted: boolean };
       readonly pushCount?: number;
     }
+  /** Messages may have expired. */
+  | { readonly is: 'due' }
   | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: PendingHide }
   | {
       readonly is: 'truncated';
       readonly conversationId: ConversationId;
       readonly first: Sequence;
+      /** Messages that expired too early on this device, and are fetched again. */
+      readonly restored?: Ranges;
     };
 
 /** The result of a batch of events. Lists are in event order. */
@@ -99,6 +104,11 @@ export interface SyncOutcome {
   readonly trimmed: { readonly conversationId: ConversationId; readonly span: Span }[];
   readonly removed: ConversationId[];
   deleted?: ConversationId[];
+  /** The messages that expired or were deleted. */
+  erased?: Map<
+    ConversationId,
+    { readonly conversationId: ConversationId; sequences: Sequence[]; mediaIds: string[] }
+  >;
   /** Conversations that must be synced now. */
   readonly syncs: Set<ConversationId>;
   /** Large groups that need a sync but are not being viewed. For these groups, the server only pushes the head. */
@@ -140,6 +150,20 @@ export function createOutcome(): SyncOutcome {
     isCaughtUp: false,
     afterwards: [],
   };
+}
+
+/** `message` is the last known state before the erasure. */
+export function recordErased(
+  outcome: SyncOutcome,
+  conversationId: ConversationId,
+  sequence: Sequence,
+  message?: Message,
+): void {
+  const all = (outcome.erased ??= new Map());
+  const erased = all.get(conversationId) ?? { conversationId, sequences: [], mediaIds: [] };
+  all.set(conversationId, erased);
+  if (!erased.sequences.includes(sequence)) erased.sequences.push(sequence);
+  erased.mediaIds.push(...listMediaIds(message?.content?.message));
 }
 
 /** The messages that must be read from the cache before an event can be processed. */
@@ -303,11 +327,23 @@ export class SyncMachine {
       case 'hidden':
         return this.#onHidden(event, outcome);
       case 'truncated':
-        this.logs.get(event.conversationId)?.invalidate(event.first);
-        outcome.resources.add(event.conversationId);
-        outcome.touched.add(event.conversationId);
+        return this.#onTruncated(event, outcome);
+      case 'due':
         return;
     }
+  }
+
+  #onTruncated(event: Extract<SyncEvent, { is: 'truncated' }>, outcome: SyncOutcome): void {
+    const { conversationId, first, restored } = event;
+    const log = this.logs.get(conversationId);
+    log?.invalidate(first);
+    outcome.resources.add(conversationId);
+    outcome.touched.add(conversationId);
+    if (log === undefined || restored === undefined) return;
+    for (const span of restored) outcome.trimmed.push({ conversationId, span });
+    const { lastMessage, ...resource } = log.resource;
+    if (lastMessage?.expired) log.resource = resource;
+    log.unconfirmed = undefined;
   }
 
   #getRowNeeds(conversationId: ConversationId, rows: readonly LogRow[]): Sequence[] {
@@ -591,6 +627,7 @@ export class SyncMachine {
     outcome.touched.add(log.id);
     for (const message of taken.arrived) outcome.arrived.push({ conversationId: log.id, message });
     for (const row of taken.own) outcome.own.push({ conversationId: log.id, row });
+    for (const sequence of taken.erased ?? []) recordErased(outcome, log.id, sequence);
     if (taken.needsResource) outcome.resources.add(log.id);
     if (taken.trimmed !== undefined)
       outcome.trimmed.push({ conversationId: log.id, span: taken.trimmed });

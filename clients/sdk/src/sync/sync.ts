@@ -10,9 +10,14 @@ import type {
   ConversationResource,
   ListConversationsAnswer,
   Message,
+  Sequence,
   SyncConversationAnswer,
 } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
+import { getExpireTimeMs } from '../log/expiry.ts';
+import { getThreadFields } from '../log/thread-summary.ts';
+import { expireBatch } from './expire-batch.ts';
+import { CLOCK_ERROR_MS, type ExpiryScheduler } from './expiry-scheduler.ts';
 import { pickChecks } from './pick-checks.ts';
 import type { HostPort } from '../host.ts';
 import { MessageBatch, type MessageSizeDelta } from '../log/message-batch.ts';
@@ -21,6 +26,7 @@ import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import {
   createOutcome,
+  recordErased,
   type SyncEvent,
   SyncMachine,
   type RequiredMessages,
@@ -54,6 +60,12 @@ export interface BatchDecryptor {
    * any other resulting changes. `puts` are written with the batch. Returns undefined if there is nothing to wait for.
    */
   open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined;
+  /** Adds the writes that remove what else the device knows about messages that expired on it. */
+  expire(
+    id: ConversationId,
+    sequences: readonly Sequence[],
+    puts: StorePut<CacheTable>[],
+  ): Promise<void>;
 }
 
 export interface SyncHooks {
@@ -61,6 +73,7 @@ export interface SyncHooks {
     call<T>(...call: MethodCall): Promise<T>;
     isReady(): boolean;
     readonly sealed: BatchDecryptor | undefined;
+    readonly expiry: ExpiryScheduler;
   };
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;
@@ -248,10 +261,37 @@ export class Sync {
     for (const need of batch.flatMap((event) => this.machine.getNeeds(event)))
       await this.#read(need, messages);
     const outcome = createOutcome();
-    for (const event of batch) this.machine.step(event, messages, outcome);
+    const { expiry, sealed } = this.#hooks.client;
+    const isDue = batch.some((event) => event.is === 'due');
+    const scanned = isDue ? await this.#readDue(messages, outcome) : [];
+    for (const event of batch) {
+      if (event.is === 'ready') this.#confirmExpiries(outcome);
+      this.machine.step(event, messages, outcome);
+    }
+    for (const [id, changed] of messages.changed())
+      for (const [sequence, { deleted }] of changed) {
+        const held = messages.getCached(id, sequence);
+        if (deleted && !held?.deleted) recordErased(outcome, id, sequence, held);
+      }
+    const expired = expireBatch(messages, outcome, {
+      me: this.#me(),
+      nowMs: expiry.nowMs(),
+      isCertain: expiry.isCertain,
+      getLog: (id) => this.machine.logs.get(id),
+    });
     this.#unwritten = messages;
     this.#hooks.changed(outcome, messages);
     try {
+      for (const [id, sequences] of expired) await sealed?.expire(id, sequences, puts);
+      for (const page of scanned) {
+        const { from, through } = page.span;
+        const held = messages.of(page.conversationId);
+        let dueMs = Infinity;
+        for (let sequence = from; sequence <= through; sequence++)
+          dueMs = Math.min(dueMs, getExpireTimeMs(held.get(sequence)));
+        puts.push(this.#pages.setDue(page, dueMs));
+      }
+      if (isDue) expiry.schedule(this.#pages.nextDueMs);
       puts.push(...(await this.#buildPuts(outcome, messages)));
       await this.#store.writeCache(puts);
     } catch (error) {
@@ -266,6 +306,40 @@ export class Sync {
     this.#hooks.onStored(outcome, messages);
     for (const done of outcome.afterwards) done();
     this.#scheduleWork(outcome);
+  }
+
+  /** Reads the pages that are due, along with the roots of their expired replies. */
+  async #readDue(messages: MessageBatch, outcome: SyncOutcome): Promise<readonly PageSpan[]> {
+    const { expiry } = this.#hooks.client;
+    const nowMs = expiry.nowMs();
+    const pages = this.#pages.findDue(nowMs);
+    for (const { conversationId, span } of pages) {
+      const range = { from: [conversationId, span.from], through: [conversationId, span.through] };
+      const pairs = await this.#store.readCache('messages', range);
+      const held = pairs.map(({ value }) => value as Message);
+      for (const message of held) messages.addCached(conversationId, message);
+      const due = held.filter((message) => getExpireTimeMs(message) <= nowMs);
+      if (due.length > 0) outcome.touched.add(conversationId);
+      const sequences = due.flatMap((message) => getThreadFields(message).threadRoot ?? []);
+      await this.#read({ conversationId, sequences }, messages);
+    }
+    for (const { id, resource } of this.machine.logs.values())
+      if (getExpireTimeMs(resource.lastMessage) <= nowMs) outcome.touched.add(id);
+    return pages;
+  }
+
+  /** Call this once the server's time is known. Restores the messages that a wrong device clock removed. */
+  #confirmExpiries(outcome: SyncOutcome): void {
+    const nowMs = this.#hooks.client.expiry.nowMs();
+    for (const log of this.machine.logs.values()) {
+      const { id: conversationId, unconfirmed } = log;
+      if (unconfirmed === undefined) continue;
+      // A former member cannot fetch anything again, and keeps the rest of the cached history.
+      if (unconfirmed.untilMs > nowMs + CLOCK_ERROR_MS && log.resource.me?.role !== '')
+        this.push({ is: 'truncated', conversationId, first: 0, restored: unconfirmed.ranges });
+      else log.unconfirmed = undefined;
+      outcome.touched.add(conversationId);
+    }
   }
 
   async #read(need: RequiredMessages, messages: MessageBatch): Promise<void> {

@@ -239,6 +239,7 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     const previous = engine.connection.state.get();
     engine.connection.state.set(next);
     if (isReady(next) && !isReady(previous)) {
+      engine.expiry.load().catch(() => undefined);
       engine.people.onOnline([...(engine.account.features.get() ?? [])]);
       engine.focus.ready();
     } else if (isReady(previous) && !isReady(next)) engine.focus.stop();
@@ -267,6 +268,7 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
     for (const [id, changed] of messages)
       for (const [sequence, message] of changed) batch.of(id).set(sequence, message);
     this.#applyLogs(logs);
+    for (const changed of messages.values()) engine.expiry.watch(changed.values());
     views.onSynced(isStale ? { ...outcome, typing: [], previews: [] } : outcome, batch);
     for (const { conversationId } of outcome.begunAnew) views.onReset(conversationId);
     emitSyncEvents(engine, events, outcome, !isStale);

@@ -91,6 +91,8 @@ export class Leader implements ChangePublisher {
 
   receive(message: FollowerMessage & Header): void {
     if (this.#isClosed) return;
+    // The timers of a hidden leader are throttled, but the pings of a visible follower are not.
+    this.#internals.engine.expiry.check();
     const isCurrent = message.term === this.#term;
     if (message.is === 'left') this.#forget(message.from);
     else if (message.is === 'request') {

@@ -12,6 +12,7 @@ import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '
 import type { Lease, LockPort } from './locks.ts';
 import type { LocalState } from '../local/local-state.ts';
 import type { Promotable, TabGroup } from './tabs-port.ts';
+import type { ExpiryScheduler } from '../sync/expiry-scheduler.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 
 /** The maximum number of attempts to claim the data when racing with another client. */
@@ -36,6 +37,8 @@ export interface LifecycleOptions {
   /** Returns the name of the lock for an account's data. */
   readonly lockName: (userId: UserId) => string;
   readonly host: Pick<HostPort, 'after'>;
+  /** Runs in every role, because a passive tab also shows messages. */
+  readonly expiry: Pick<ExpiryScheduler, 'load' | 'start' | 'stop'>;
   readonly hooks: LifecycleHooks;
 }
 
@@ -129,6 +132,7 @@ export class Lifecycle {
     this.#isRunning = false;
     this.#waiting?.abort();
     this.#options.tabs?.close();
+    this.#options.expiry.stop();
     const lease = this.#lease;
     this.#lease = undefined;
     try {
@@ -233,6 +237,7 @@ export class Lifecycle {
   #onSignedOut(): void {
     this.#starting = undefined;
     this.#isPassive = false;
+    this.#options.expiry.stop();
     this.#lease?.release();
     this.#lease = undefined;
     this.#hooks.signedOut();
@@ -279,9 +284,10 @@ export class Lifecycle {
   }
 
   async #start(life: number): Promise<void> {
-    const { store, own, tabs, locks, lockName } = this.#options;
+    const { store, own, tabs, locks, lockName, expiry } = this.#options;
     await store.open();
-    await own.loadIdentity();
+    await Promise.all([own.loadIdentity(), expiry.load()]);
+    if (life === this.#generation) expiry.start();
     if (own.identity === undefined) {
       const { userId, deviceId = '' } = await this.#options.credential();
       if (life !== this.#generation) return;

@@ -52,6 +52,7 @@ export class RemoteEncryption {
         return own.drafts;
       },
       open: (batch, puts) => own.open(batch, puts),
+      expire: (...args) => own.expire(...args),
       info: (id) => this.#getInfo(id, own.info(id)),
       // If the leader is unavailable, assume encryption to be safe.
       isEncrypted: (id) => this.#call<boolean>('isEncrypted', id).catch(() => true),

@@ -44,6 +44,9 @@ import type { OutboxEntry, RowRef } from '../outbox/outbox-entry.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 import { LivePreviews } from './previews.ts';
 import type { PreviewUpdate } from '../sync/preview-assembler.ts';
+import type { Events } from '../client-interface.ts';
+import { applyExpiry, getExpireTimeMs } from '../log/expiry.ts';
+import { listMediaIds } from '../protocol/message-files.ts';
 import { Quotes } from './quotes.ts';
 import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import { Cell, Derived, isShallowEqual, type Store, type Watch } from '../store.ts';
@@ -143,7 +146,8 @@ export class LiveConversation implements Conversation, TimelineOwner {
   /** Returns this conversation's row in the list. The same object is returned until the row changes. */
   row(): ConversationRow {
     const log = this.#getLog();
-    const last = log?.resource.lastMessage;
+    const newest = log?.resource.lastMessage;
+    const last = newest && applyExpiry(newest, this.#context.expiry.nowMs());
     const next = buildListRow(this.info.get(), last, {
       ...this.#getInfoContext(),
       pending: this.#getPendingMessages(),
@@ -380,6 +384,26 @@ export class LiveConversation implements Conversation, TimelineOwner {
   onErased(span: Span): void {
     for (const timeline of this.#timelines) timeline.erase(span);
     this.#quotes.eraseHidden();
+    this.#quotes.reloadExpired(span);
+  }
+
+  /** Removes expired messages from the views of a tab that gets no changes from sync. Returns them. */
+  expire(nowMs: number): Events['erased'] {
+    const sequences = this.#quotes.expire(nowMs);
+    const mediaIds: string[] = [];
+    for (const timeline of this.#timelines)
+      for (const row of timeline.get().rows) {
+        if (row.is !== 'message' || !row.sequence || !row.content) continue;
+        const { sequence, timeMs, content } = row;
+        const expireTimeMs = getExpireTimeMs({ sequence, timeMs, content: { message: content } });
+        if (expireTimeMs > nowMs) this.#context.expiry.schedule(expireTimeMs);
+        else {
+          timeline.erase({ from: sequence, through: sequence });
+          sequences.push(sequence);
+          mediaIds.push(...listMediaIds(content));
+        }
+      }
+    return { conversationId: this.id, sequences, mediaIds };
   }
 
   /** Drops every copy of the conversation's content from memory. */

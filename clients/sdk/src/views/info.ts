@@ -12,6 +12,7 @@ import type {
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import { getFamilyGroupId } from '../protocol/ids.ts';
+import { pickExpireTime } from '../log/expiry.ts';
 import { notifyLevel } from '../log/notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
 import { getRowKey, toPreview } from './timeline-rows.ts';
@@ -152,7 +153,7 @@ export function buildListRow(
     ...(info.peer === undefined ? {} : { peer: info.peer }),
     ...(info.picture === undefined ? {} : { picture: info.picture }),
     ...(preview === undefined ? {} : { last: preview }),
-    timeMs: preview?.timeMs ?? context.localGroup?.createTimeMs ?? 0,
+    timeMs: preview?.timeMs ?? last?.timeMs ?? context.localGroup?.createTimeMs ?? 0,
     unread: info.unread,
     mentions: info.mentions,
     markedUnread: info.markedUnread,
@@ -194,7 +195,7 @@ function toCommittedPreview(
   last: Message | undefined,
   context: { me: UserId; getSendState(key: Key, sequence: Sequence): Store<SendState> },
 ): Preview | undefined {
-  if (last === undefined) return undefined;
+  if (last === undefined || last.expired) return undefined;
   const mine = last.senderUserId === context.me;
   const key = getRowKey(last);
   return {
@@ -205,6 +206,7 @@ function toCommittedPreview(
     ...(last.content?.sealed && { unreadable: true }),
     deleted: last.deleted === true,
     timeMs: last.timeMs ?? 0,
+    ...pickExpireTime(last),
     ...(mine ? { state: context.getSendState(key, last.sequence) } : {}),
   };
 }

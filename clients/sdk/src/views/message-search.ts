@@ -1,6 +1,8 @@
 /** Paginated message search results. The first page is fetched on the first subscription. */
-import type { Found, FoundMessage, FoundStore, MessageQuery } from '../client-interface.ts';
+import type { Client, Found, FoundMessage, FoundStore, MessageQuery } from '../client-interface.ts';
 import type { ServerCalls } from '../protocol/server-calls.ts';
+import { isHidden } from '../log/hidden-messages.ts';
+import type { ViewContext } from './view-context.ts';
 import { Cell } from '../store.ts';
 
 interface Page extends Pick<Found, 'incomplete' | 'incompleteBecause'> {
@@ -8,16 +10,23 @@ interface Page extends Pick<Found, 'incomplete' | 'incompleteBecause'> {
   readonly nextPageToken?: string;
 }
 
+type SearchContext = Pick<ServerCalls, 'callWhenReady'> &
+  Pick<ViewContext, 'expiry' | 'getLog'> &
+  Pick<Client, 'on'>;
+
 const NOTHING: Found = { hits: [], state: 'searching', hasMore: false };
 
 export class MessageSearch implements FoundStore {
-  readonly #context: Pick<ServerCalls, 'callWhenReady'>;
+  readonly #context: SearchContext;
   readonly #request: object;
   readonly #cell: Cell<Found>;
   #pageToken = '';
+  #stops: (() => void)[] = [];
+  /** Messages that were erased during the current request, whose response may still have them. */
+  readonly #erased = new Set<string>();
   #inFlight: Promise<void> | undefined;
 
-  constructor(context: Pick<ServerCalls, 'callWhenReady'>, query: MessageQuery) {
+  constructor(context: SearchContext, query: MessageQuery) {
     this.#context = context;
     this.#request = {
       query: query.text,
@@ -28,8 +37,42 @@ export class MessageSearch implements FoundStore {
       untilTimeMs: query.before?.getTime() ?? 0,
       includeChannels: query.includeChannels ?? false,
     };
-    this.#cell = new Cell<Found>(NOTHING, Object.is, (by) => {
-      if (by === 1 && this.get() === NOTHING) void this.more();
+    this.#cell = new Cell<Found>(NOTHING, Object.is, (by) => this.#watch(by));
+  }
+
+  #watch(by: 1 | -1): void {
+    for (const stop of this.#stops.splice(0)) stop();
+    if (by < 0) return;
+    const context = this.#context;
+    const prune = (): void => {
+      const found = this.get();
+      const hits = this.#filter(found.hits);
+      if (hits.length < found.hits.length) this.#cell.set({ ...found, hits });
+      if (!this.#inFlight) this.#erased.clear();
+    };
+    this.#stops = [
+      context.expiry.subscribe(prune),
+      context.on('changed', prune),
+      context.on('erased', ({ conversationId, sequences }) => {
+        for (const sequence of sequences) this.#erased.add(`${conversationId} ${sequence}`);
+        prune();
+      }),
+    ];
+    if (this.get() === NOTHING) void this.more();
+    else prune();
+  }
+
+  /** Drops the hits that have expired or were deleted, hidden or trimmed, and schedules the next expiry. */
+  #filter(hits: readonly FoundMessage[]): readonly FoundMessage[] {
+    const { expiry } = this.#context;
+    const nowMs = expiry.nowMs();
+    return hits.filter(({ conversationId, sequence, expireTimeMs }) => {
+      const resource = this.#context.getLog(conversationId)?.resource;
+      if (resource && isHidden(resource, sequence)) return false;
+      if (this.#erased.has(`${conversationId} ${sequence}`)) return false;
+      if (!expireTimeMs) return true;
+      if (expireTimeMs > nowMs) expiry.schedule(expireTimeMs);
+      return expireTimeMs > nowMs;
     });
   }
 
@@ -67,7 +110,7 @@ export class MessageSearch implements FoundStore {
         hits = [...hits, ...found];
       } while (hits.length === before.length && this.#pageToken !== '');
       this.#cell.set({
-        hits,
+        hits: this.#filter(hits),
         state: 'found',
         hasMore: this.#pageToken !== '',
         incomplete,

@@ -10,6 +10,8 @@ import type { ConversationId, Message, Sequence } from '../protocol/contract.ts'
 import type { ViewContext } from './view-context.ts';
 import { isPermanentError, getRetryAfterMs } from '../protocol/errors.ts';
 import { isHidden } from '../log/hidden-messages.ts';
+import { pickExpireTime } from '../log/expiry.ts';
+import type { Span } from '../log/ranges.ts';
 import { getVersion } from '../log/message-merge.ts';
 import { toQuote } from './timeline-rows.ts';
 import { Cell, type Store, type Watch } from '../store.ts';
@@ -91,7 +93,12 @@ export class Quotes {
     const { sequence } = message;
     const held = this.#quotes.get(sequence);
     const change = getVersion(message);
-    if (held === undefined || change <= held.change) return false;
+    // A message keeps its version when the sender learns its timer, or the reason for its erasure.
+    const isSame = ({ quote }: CachedQuote): boolean =>
+      quote.expireTimeMs === pickExpireTime(message).expireTimeMs &&
+      (quote.expired === true || !message.expired);
+    if (held === undefined || change < held.change || (change === held.change && isSame(held)))
+      return false;
     const quote = toQuote(message, sequence);
     this.#quotes.set(sequence, { quote, change });
     this.#waiting.delete(sequence);
@@ -115,6 +122,31 @@ export class Quotes {
     for (const [sequence, { change }] of hidden)
       this.#quotes.set(sequence, { quote: { sequence, deleted: true }, change });
     if (hidden.length > 0) this.#onChange();
+  }
+
+  /** Loads expired quotes again, because sync removes a message from the cache to restore it. */
+  reloadExpired({ from, through }: Span): void {
+    const restored = [...this.#quotes].filter(
+      ([sequence, { quote }]) => quote.expired && from <= sequence && sequence <= through,
+    );
+    for (const [sequence] of restored) {
+      this.#quotes.set(sequence, { quote: { sequence }, change: 0 });
+      this.#enqueue(sequence);
+    }
+  }
+
+  /** Removes the content of expired quotes, and returns their sequence numbers. */
+  expire(nowMs: number): Sequence[] {
+    const expired: Sequence[] = [];
+    for (const [sequence, { quote, change }] of this.#quotes)
+      if ((quote.expireTimeMs ?? Infinity) > nowMs)
+        this.#context.expiry.schedule(quote.expireTimeMs);
+      else {
+        expired.push(sequence);
+        this.#quotes.set(sequence, { quote: { sequence, deleted: true, expired: true }, change });
+      }
+    if (expired.length > 0) this.#onChange();
+    return expired;
   }
 
   erase(): void {

@@ -23,6 +23,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import { isControl, applyReaction, onlySetsCard } from '../log/message-merge.ts';
+import { pickExpireTime } from '../log/expiry.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { Span } from '../log/ranges.ts';
 import { getThreadFields, pickThreadFields } from '../log/thread-summary.ts';
@@ -164,7 +165,9 @@ export function toQuote(message: Message | undefined, sequence: Sequence): Quote
     sender: message.senderUserId ?? '',
     ...toPreview(message),
     ...getThreadFields(message),
+    ...pickExpireTime(message),
     deleted: message.deleted === true,
+    ...(message.expired && { expired: true }),
   };
 }
 
@@ -206,6 +209,7 @@ function buildMessageRow(
     sender,
     mine,
     deleted: message.deleted === true,
+    ...(message.expired && { expired: true }),
     edited: (message.editCount ?? 0) > 0,
     reactions: message.reactions ?? [],
     ...getThreadFields(message),
@@ -319,5 +323,12 @@ function buildServiceRow(message: Message, key: string): ServiceRow {
 }
 
 function getQuoteFields(quote: Quote | undefined): readonly unknown[] {
-  return [quote?.sequence, quote?.key, quote?.text, quote?.entities, quote?.deleted];
+  return [
+    quote?.sequence,
+    quote?.key,
+    quote?.text,
+    quote?.entities,
+    quote?.deleted,
+    quote?.expired,
+  ];
 }

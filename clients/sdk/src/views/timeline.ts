@@ -8,6 +8,7 @@ import type { AttachedTimeline, ViewContext } from './view-context.ts';
 import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { isControl, isCountable, pickNewer } from '../log/message-merge.ts';
+import { hasDisappeared } from '../log/expiry.ts';
 import { findWindowHoles, type Span, findSpan } from '../log/ranges.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
@@ -503,15 +504,15 @@ export class WindowTimeline implements AttachedTimeline {
 
   /** A message read from the cache may be older than one received in the meantime. */
   #put(message: Message): void {
-    if (this.#isHidden(message)) this.#hiddenCount += 1;
-    else
-      this.#messages.set(
-        message.sequence,
-        pickNewer(this.#messages.get(message.sequence), message),
-      );
+    const newer = pickNewer(this.#messages.get(message.sequence), message);
+    if (this.#isHidden(newer)) {
+      this.#hiddenCount += 1;
+      this.#messages.delete(message.sequence);
+    } else this.#messages.set(message.sequence, newer);
   }
 
   #isHidden(message: Message): boolean {
+    if (hasDisappeared(message)) return true;
     const fields = (this.#hidesBackendUpdates && message.content?.update?.fields) || [];
     if (fields.length > 0) return fields.every((field) => BACKEND_FIELDS.includes(field));
     return this.#isHiddenReply(getThreadFields(message));

@@ -9,6 +9,7 @@ import type { LocalGroup } from '../local/local-state.ts';
 import type { MarkedUnread } from './marked-unread.ts';
 import type { UserStore } from '../people/users.ts';
 import type { EncryptionAccess, ReadRange } from '../encrypted/encryption-interface.ts';
+import type { ExpiryScheduler } from '../sync/expiry-scheduler.ts';
 import type { Span } from '../log/ranges.ts';
 import type { SavedDraft } from '../local/draft.ts';
 
@@ -32,6 +33,7 @@ export interface AttachedTimeline extends Timeline, OpenTimeline {
 export interface ViewContext extends LocalContext {
   readonly host: HostPort;
   readonly account: Pick<Account, 'features'>;
+  readonly expiry: ExpiryScheduler;
   readonly people: UserStore;
   readonly markedUnread: MarkedUnread;
   /** Absent if the client does not use encryption. */

@@ -3,6 +3,7 @@
  * notifies them of changes. Conversations are held by weak references unless one of their stores is being watched. If a
  * conversation is requested again after being garbage collected, a new object is created.
  */
+import type { Events } from '../client-interface.ts';
 import type { ListQuery } from '../conversation-interface.ts';
 import type { ConversationId, UserId } from '../protocol/contract.ts';
 import type { LiveConversation } from './conversation.ts';
@@ -103,6 +104,14 @@ export class Views {
       this.#find(each.conversationId)?.onTyping(each.userId, each.isTyping);
     this.refreshLists();
     this.unread.invalidate();
+  }
+
+  /** Removes expired messages without sync's help. Returns them. */
+  expire(nowMs: number): Events['erased'][] {
+    this.refreshLists();
+    return this.#getAll()
+      .map((conversation) => conversation.expire(nowMs))
+      .filter(({ sequences }) => sequences.length > 0);
   }
 
   /** Called when the conversation has been removed from the cache. */

@@ -2,7 +2,7 @@
  * Keeps the Activity items current. It lists them once, and then queries a conversation again only if the cached
  * messages cannot show that its new rows are irrelevant. It scans encrypted conversations on this device.
  */
-import type { Client } from '../client-interface.ts';
+import type { Client, Events } from '../client-interface.ts';
 import type { Info } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
@@ -122,6 +122,16 @@ export class ActivityLoader {
   /** If the user rejoins, the rows that they missed must not count as live. */
   onRemoved(id: ConversationId): void {
     this.#conversations.delete(id);
+  }
+
+  /** Works offline, where the server cannot be queried. */
+  onErased({ conversationId, sequences }: Events['erased']): void {
+    const known = this.#conversations.get(conversationId);
+    if (known === undefined) return;
+    const isLeft = ({ sequence }: ActivityItem): boolean => !sequences.includes(sequence);
+    known.remote = known.remote.filter(isLeft);
+    known.local = known.local.filter(isLeft);
+    this.#options.onChange();
   }
 
   /** Reading, following or unfollowing a thread adds no row, so the conversation's head does not reveal it. */

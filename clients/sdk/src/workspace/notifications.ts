@@ -149,6 +149,7 @@ class LiveNotifications implements Notifications {
       client.on('changed', ({ conversationId }) =>
         this.#loader.onConversationChange(conversationId),
       ),
+      client.on('erased', (erased) => this.#loader.onErased(erased)),
       client.on('thread', ({ conversationId }) => this.#loader.onThreadChange(conversationId)),
       client.on('removed', ({ conversationId }) => {
         this.#loader.onRemoved(conversationId);

@@ -1709,6 +1709,7 @@ export type Message = {
   readonly messageId?: string;
   readonly thread?: Thread;
   readonly threadRoot?: number;
+  readonly expired?: boolean;
 };
 
 export type Me = {
