@@ -125,6 +125,7 @@ describe('message merge', () => {
     assert.deepEqual(applyControl(message, trim, 'me'), {
       sequence: 3,
       deleted: true,
+      expired: true,
       changeSequence: 4,
     });
   });

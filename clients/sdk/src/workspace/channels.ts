@@ -68,11 +68,15 @@ export async function previewChannel(
   conversationId: ConversationId,
   around: Sequence = 0,
 ): Promise<ChannelPreview> {
-  const preview = await callServer<Pick<ChannelPreview, 'channel'>>(client, 'Channels.Preview', {
-    conversationId,
-    around,
-  });
-  return { messages: [], ...preview };
+  const preview = await callServer<Partial<ChannelPreview> & Pick<ChannelPreview, 'channel'>>(
+    client,
+    'Channels.Preview',
+    {
+      conversationId,
+      around,
+    },
+  );
+  return { ...preview, messages: preview.messages?.filter(({ expired }) => !expired) ?? [] };
 }
 
 export async function joinChannel(
