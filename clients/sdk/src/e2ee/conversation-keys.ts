@@ -270,7 +270,11 @@ export class ConversationKeys {
 
   async #commit(known: ConversationResource | undefined): Promise<CommitSecret> {
     const { client, groups, account, id } = this.#options;
-    const { mlsEpoch = 0, mlsCommit = 0 } = known ?? {};
+    const { mlsEpoch = 0, mlsCommit = 0, closed, archived } = known ?? {};
+    // The server would reject the commit. If the peer's account was deleted, claiming its keys would fail first, with
+    // an error that callers retry.
+    if (closed === true || archived === true)
+      throw new ClientError('CONVERSATION_CLOSED', 'the conversation is closed or archived');
     await account.beginUse();
     const { keyNumber } = account;
     const newest = (await this.chain.getLatest())?.sequence ?? 0;

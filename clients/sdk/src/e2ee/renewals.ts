@@ -44,16 +44,15 @@ export class Renewals {
       try {
         await renew(id);
       } catch (error) {
-        // The conversation is blocked for now. Keep the rekey pending, because messages sent later would use the old
-        // keys.
-        if (getReason(error) === 'BLOCKED') continue;
+        // Keep the rekey pending, because messages would use the old keys once the conversation is unblocked,
+        // unarchived or reopened.
+        if (['BLOCKED', 'CONVERSATION_CLOSED'].includes(getReason(error))) continue;
         // A member does not have usable keys. That must not prevent other conversations from being rekeyed.
         if (error instanceof ClientError && error.reason === 'KEYS_EXHAUSTED') {
           failure = error;
           continue;
         }
-        // The conversation was closed or the user has left it, so there will not be any new messages that a removed
-        // device could read.
+        // The user has left the conversation, so a removed device cannot read its new messages.
         if (!isPermanentError(error)) throw error;
       }
       await store.write([[OWED, id], undefined]);
