@@ -1,8 +1,10 @@
 /** A device with end-to-end encryption, connected to an in-memory server. It can simulate lost responses, restarts and storage loss. */
 import { endToEnd } from '../src/e2ee/end-to-end.ts';
 import type { E2eeClient, EndToEnd, EncryptionPort } from '../src/e2ee/e2ee-interface.ts';
+import { fetchRow } from '../src/e2ee/fetch-row.ts';
 import { randomBytes } from '../src/e2ee/suite.ts';
 import type { HostPort } from '../src/host.ts';
+import { pickThreadFields } from '../src/log/thread-summary.ts';
 import type { EncryptOptions } from '../src/protocol/content-port.ts';
 import type {
   Body,
@@ -151,17 +153,21 @@ export class E2eeDevice {
     return this.send(id, { message: { text: { body: text } } });
   }
 
-  /** The client adds `expireAfterMs` to the envelope of an edit. */
+  /** The client adds `expireAfterMs` to the envelope of an edit, and the thread to that of a reply. */
   async send(id: ConversationId, content: Body, expireAfterMs?: number): Promise<number> {
     const key = newUuid({ randomBytes, nowMs: () => 0 });
     const { user, peers } = this.parts;
     const peer = peers.find((each) => directConversationId(user, each) === id);
     const to = peer === undefined ? id : `direct:${peer}`;
+    const envelope = {
+      ...pickThreadFields(content.message),
+      ...(expireAfterMs !== undefined && { expireAfterMs }),
+    };
     let rejection: Reason | undefined;
     let body: Body | undefined;
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       body ??= await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
-      if (expireAfterMs !== undefined) body = { sealed: { ...body.sealed, expireAfterMs } };
+      if (body.sealed !== undefined) body = { sealed: { ...body.sealed, ...envelope } };
       try {
         const request = { to, clientMessageId: key, body };
         const { sequence } = await this.#call<Commit>('Messages.Send', request);
@@ -191,10 +197,20 @@ export class E2eeDevice {
     }
   }
 
-  /** Returns all rows of a conversation, as this device would display them. */
-  async read(id: ConversationId): Promise<Map<number, Body | undefined>> {
+  /** Returns the encrypted rows that the server shows to this user, as this device would display them. */
+  read(id: ConversationId): Promise<Map<number, Body | undefined>> {
+    const { server, user } = this.parts;
+    const rows = this.isRemoved ? server.logs.get(id)?.rows : server.listHistory(id, user);
+    return this.open(id, rows ?? []);
+  }
+
+  /** Decrypts those of the rows that are encrypted. */
+  async open(
+    id: ConversationId,
+    given: readonly Message[],
+  ): Promise<Map<number, Body | undefined>> {
     this.refresh(id);
-    const rows = (this.parts.server.logs.get(id)?.rows ?? []).flatMap(({ content, ...row }) =>
+    const rows = given.flatMap(({ content, ...row }) =>
       content?.sealed === undefined ? [] : [{ ...row, sealed: content.sealed }],
     );
     const bodies = await this.port.open(id, rows);
@@ -205,6 +221,13 @@ export class E2eeDevice {
   refresh(id: ConversationId): void {
     const now = this.parts.server.getResource(id, this.parts.user);
     if (now !== undefined) this.#known.set(id, now);
+  }
+
+  /** Replaces the state of all conversations, as a client does after the server has been restored. */
+  refreshAll(): void {
+    const ids = [...this.#known.keys()];
+    this.#known.clear();
+    for (const id of ids) this.refresh(id);
   }
 
   /** Retries the operation as a user would. */
@@ -224,6 +247,9 @@ export class E2eeDevice {
     const { server, user, deviceId, random } = this.parts;
     await this.#turn();
     if (this.onRequest !== undefined) await this.onRequest(method, request as AnyRequest);
+    const { conversationId = '', sequence } = request as AnyRequest;
+    if (this.isRemoved && method === 'Messages.List' && sequence !== undefined)
+      return { messages: server.logs.get(conversationId)?.rows.slice(sequence - 1, sequence) } as T;
     if (this.isRemoved && !['Keys.GetVault', 'Keys.Get', 'Sync.ListConversations'].includes(method))
       throw new ClientError('SESSION_REVOKED', 'removed');
     if (this.#shownRecovery !== undefined && (request as AnyRequest).names?.join() === 'recovery')
@@ -244,7 +270,7 @@ export class E2eeDevice {
       const done = await what();
       return isAlive() ? done : new Promise<never>(() => undefined);
     };
-    return {
+    const client: E2eeClient = {
       url: 'http://fake',
       host: this.#host(),
       me: () => user,
@@ -261,8 +287,7 @@ export class E2eeDevice {
           return this.#known.get(id);
         }),
       peerOf: (id) => peers.find((peer) => directConversationId(user, peer) === id),
-      row: (id, sequence): Promise<Message | undefined> =>
-        whileAlive(() => server.logs.get(id)?.rows[sequence - 1]),
+      row: (id, sequence) => fetchRow(client, id, sequence),
       keysCame: () => undefined,
       encryptionChanged: (id) => this.onEncryptionChanged?.(id),
       read: (prefix) =>
@@ -279,6 +304,7 @@ export class E2eeDevice {
             else this.storage.set(key.join('/'), { key, value: structuredClone(value) });
         }),
     };
+    return client;
   }
 
   /** Timing does not matter here, except that timers far in the future never fire. */

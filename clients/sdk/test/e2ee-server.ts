@@ -1,5 +1,5 @@
 /**
- * An in-memory fake of the server features that encryption depends on: log validation, public keys and vaults
+ * An in-memory fake of the server features that encryption depends on: logs (e2ee-log.ts), public keys and vaults
  * (clients/sdk/src/e2ee/README.md). It responds immediately. Tests can drop requests or responses.
  */
 import type {
@@ -15,19 +15,18 @@ import { ClientError } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
 import type { Reason } from '../../../core/portable/reasons.ts';
 import { PACKAGES, usesOlderKey } from '../../../core/portable/vault-entry.ts';
-
-export interface Log {
-  readonly id: ConversationId;
-  readonly kind: 'direct' | 'group';
-  encryption: 'none' | 'mls';
-  /** Maps each member to the row that added them. */
-  readonly members: Map<UserId, number>;
-  readonly rows: Message[];
-  mlsEpoch: number;
-  mlsCommit: number;
-  /** The lifetime of new messages, or 0. */
-  timerMs?: number;
-}
+import {
+  checkSend,
+  createLog,
+  eraseRow,
+  expireRows,
+  getHistoryFrom,
+  getState,
+  join,
+  listHistory,
+  type Log,
+  readRow,
+} from './e2ee-log.ts';
 
 interface Keys {
   /** The packages that have been handed out. */
@@ -114,25 +113,47 @@ export class E2eeServer {
     return log;
   }
 
-  changeMembers(log: Log, user: UserId, change: 'added' | 'removed'): void {
+  changeMembers(log: Log, user: UserId, change: 'added' | 'joined' | 'removed' | 'left'): void {
     const row = this.#append(log, user, { member: { userIds: [user], change } });
-    if (change === 'added') log.members.set(user, row.sequence);
+    if (change === 'added' || change === 'joined') join(log, user, row.sequence);
     else log.members.delete(user);
     log.mlsEpoch = row.sequence;
+  }
+
+  /** Appends a row that records a change of settings or roles, which does not affect the keys. */
+  announce(log: Log, user: UserId, content: Pick<Body, 'update' | 'member'>): void {
+    this.#append(log, user, content);
+  }
+
+  deleteMessage(log: Log, user: UserId, sequence: number): void {
+    this.#append(log, user, { delete: { target: { sequence } } });
   }
 
   /** Advances the clock, and erases the rows that have expired. */
   advance(ms: number): void {
     this.nowMs += ms;
-    for (const log of this.logs.values())
-      for (const { sequence, timeMs = 0, content } of log.rows)
-        if (timeMs + (content?.sealed?.expireAfterMs ?? Infinity) <= this.nowMs)
-          this.erase(log, sequence);
+    for (const log of this.logs.values()) expireRows(log, this.nowMs);
   }
 
-  erase({ rows }: Log, sequence: number): void {
-    const { content: _, ...row } = rows[sequence - 1] as Message;
-    rows[sequence - 1] = { ...row, deleted: true };
+  erase(log: Log, sequence: number): void {
+    eraseRow(log, sequence);
+  }
+
+  /** Returns the rows that pages contain for this user. A server that enforces no rules returns every row to anyone. */
+  listHistory(id: ConversationId, user: UserId): readonly Message[] {
+    const log = this.logs.get(id);
+    if (log === undefined) return [];
+    return this.enforcesRules ? listHistory(log, user) : log.rows;
+  }
+
+  /** The user leaves every group, their direct conversations close, and their keys are deleted. */
+  eraseUser(user: UserId): void {
+    for (const log of this.logs.values()) {
+      if (!log.members.has(user)) continue;
+      if (log.kind === 'group') this.changeMembers(log, user, 'left');
+      else log.isClosed = true;
+    }
+    for (const table of [this.devices, this.vaults, this.#keys]) table.delete(user);
   }
 
   removeDevice(user: UserId, device: string): void {
@@ -142,9 +163,10 @@ export class E2eeServer {
       this.vaults.get(user)?.delete(`${kind}/${device}`);
   }
 
-  /** Removes the devices that hold keys and requests a rotation, as a password reset does. */
-  resetPassword(user: UserId): void {
-    for (const device of this.devices.get(user) ?? []) this.removeDevice(user, device);
+  /** Removes the devices that hold keys and requests a rotation. A password change keeps its own device. */
+  resetPassword(user: UserId, kept?: string): void {
+    for (const device of this.devices.get(user) ?? [])
+      if (device !== kept) this.removeDevice(user, device);
     if (!this.#vault(user).has('rotate'))
       this.#vault(user).set('rotate', { version: 1, sealed: 'AQ==' });
   }
@@ -190,7 +212,8 @@ export class E2eeServer {
   getResource(id: ConversationId, user: UserId): ConversationResource | undefined {
     const log = this.logs.get(id);
     if (log === undefined) return undefined;
-    const lastMessage = log.rows.at(-1);
+    const state = log.members.has(user) ? log.states.get(user) : undefined;
+    const lastMessage = state && this.listHistory(id, user).at(-1);
     return {
       conversationId: id,
       kind: log.kind,
@@ -202,7 +225,19 @@ export class E2eeServer {
       head: log.rows.length,
       ...(log.timerMs ? { messageTimerMs: log.timerMs } : {}),
       ...(lastMessage === undefined ? {} : { lastMessage }),
-      me: { role: log.members.has(user) ? 'member' : '' },
+      ...(log.isClosed && { closed: true }),
+      ...(log.isArchived && { archived: true }),
+      me:
+        state === undefined
+          ? { role: '' }
+          : {
+              role: state.role,
+              historyFrom: getHistoryFrom(log, state),
+              readThrough: state.readThrough,
+              clearedThrough: state.clearedThrough,
+              hidden: [...state.hidden],
+              archived: state.isArchived === true,
+            },
     };
   }
 
@@ -224,13 +259,8 @@ export class E2eeServer {
         return {};
       case 'Messages.Send':
         return this.#send(user, request);
-      case 'Messages.List': {
-        const { rows } = this.#log(request.conversationId ?? '', user);
-        const { sequence, after, before = Infinity, limit = 1 } = request;
-        if (sequence !== undefined) return { messages: rows.slice(sequence - 1, sequence) };
-        if (after !== undefined) return { messages: rows.slice(after, after + limit) };
-        return { messages: rows.slice(0, before - 1).slice(-limit) };
-      }
+      case 'Messages.List':
+        return { messages: this.#list(user, request) };
       case 'Conversations.ListMembers': {
         const { members } = this.#log(request.conversationId ?? '', user);
         return {
@@ -252,6 +282,17 @@ export class E2eeServer {
       default:
         throw createError('FEATURE_DISABLED', method);
     }
+  }
+
+  #list(user: UserId, request: AnyRequest): readonly Message[] {
+    const { conversationId: id = '', sequence, after, before = Infinity, limit = 1 } = request;
+    const log = this.logs.get(id);
+    if (log === undefined) throw createError('CONVERSATION_UNKNOWN', id);
+    if (sequence !== undefined && this.enforcesRules) return [readRow(log, user, sequence)];
+    const rows = this.listHistory(id, user);
+    if (sequence !== undefined) return rows.slice(sequence - 1, sequence);
+    if (after !== undefined) return rows.filter((row) => row.sequence > after).slice(0, limit);
+    return rows.filter((row) => row.sequence < before).slice(-limit);
   }
 
   #put(user: UserId, device: string, request: AnyRequest): unknown {
@@ -356,7 +397,7 @@ export class E2eeServer {
         ? this.#log(id, user)
         : (this.logs.get(id) ?? createLog(id, 'direct', [user, peer]));
     if (log.rows.length === 0) log.encryption = 'none';
-    if (this.enforcesRules) this.#check(log, body);
+    if (this.enforcesRules) checkSend(log, user, body);
     this.logs.set(id, log);
     const { sequence, timeMs = 0 } = this.#append(
       log,
@@ -374,27 +415,10 @@ export class E2eeServer {
     return commit;
   }
 
-  /** Implements the rule table from the design document. */
-  #check(log: Log, { sealed, delete: deleted }: Body): void {
-    const isFirst = log.rows.length === 0;
-    if (sealed === undefined) {
-      if (log.encryption === 'mls' && deleted === undefined)
-        throw createError('ENCRYPTION_MISMATCH', 'in the clear');
-      return;
-    }
-    const { mlsEpoch = 0, kind } = sealed;
-    const mayBegin = isFirst && kind === 'commit' && mlsEpoch === 0;
-    if (log.encryption === 'none' && !mayBegin) throw createError('ENCRYPTION_MISMATCH', 'sealed');
-    if (kind === 'commit' && mlsEpoch !== log.mlsEpoch)
-      throw createError('MLS_EPOCH_CONFLICT', `${log.mlsEpoch}`);
-    if (kind === 'app' && (mlsEpoch !== log.mlsCommit || log.mlsCommit < log.mlsEpoch))
-      throw createError('STALE_MLS_EPOCH', `${log.mlsEpoch}`);
-  }
-
   #log(id: ConversationId, user: UserId): Log {
     const log = this.logs.get(id);
     if (log === undefined) throw createError('CONVERSATION_UNKNOWN', id);
-    if (!log.members.has(user)) throw createError('NOT_A_MEMBER', user);
+    getState(log, user);
     return log;
   }
 
@@ -404,6 +428,7 @@ export class E2eeServer {
     const row = { sequence, timeMs: this.nowMs, senderUserId, clientMessageId, content };
     log.rows.push(row);
     this.recorded.rows.push({ ...row, id: log.id });
+    if (content.delete !== undefined) eraseRow(log, content.delete.target.sequence ?? 0);
     const { sealed, ...open } = content;
     const { kind, mlsEpoch, previous } = sealed ?? {};
     this.trace(
@@ -416,11 +441,6 @@ export class E2eeServer {
 function applyTimer({ timerMs = 0 }: Log, body: Body): Body {
   const isTimed = timerMs > 0 && body.sealed?.countable === true;
   return isTimed ? { sealed: { ...body.sealed, expireAfterMs: timerMs } } : body;
-}
-
-function createLog(id: ConversationId, kind: Log['kind'], members: readonly UserId[]): Log {
-  const since = new Map(members.map((user) => [user, 1]));
-  return { id, kind, encryption: 'mls', members: since, rows: [], mlsEpoch: 0, mlsCommit: 0 };
 }
 
 function createError(reason: Reason, text: string): ClientError {

@@ -6,7 +6,8 @@
  */
 import { parseArgs } from 'node:util';
 import { type DishonestOutcome, DishonestSimulation } from './dishonest-simulation.ts';
-import { type SimulationResult, E2eeSimulation } from './e2ee-simulation.ts';
+import { E2eeSimulation } from './e2ee-simulation.ts';
+import type { SimulationResult } from './world/world.ts';
 
 const FAULTS_SHOWN = 5;
 const CHARS_SHOWN = 1_000;

@@ -6,7 +6,7 @@ import { describe, it } from 'mocha';
 import { ANA, BO } from '../../test/client-fixture.ts';
 import type { E2eeDevice } from '../../test/e2ee-device.ts';
 import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
-import type { Log } from '../../test/e2ee-server.ts';
+import type { Log } from '../../test/e2ee-log.ts';
 import { createRandom, type Random } from '../../test/random.ts';
 import { SeededScheduler } from '../../test/scheduler.ts';
 import { deriveSeeds } from '../../test/test-seed.ts';

@@ -159,6 +159,30 @@ describe('end-to-end encryption', () => {
     await ana.until(() => fixture.getKinds().length === 3);
   });
 
+  it('defers a key change in an archived group until the group is unarchived', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    const log = fixture.server.createGroup(1, [ANA, BO]);
+    await ana.write(log.id, 'Hello');
+    log.isArchived = true;
+    await ana.e2ee.changeKeys();
+    log.isArchived = false;
+    ana.port.online();
+    await ana.until(() => log.mlsCommit > 2);
+  });
+
+  it('resets the keys of an account that has a DM with a deleted account', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    await ana.write(DM, 'Hello');
+    fixture.server.eraseUser(BO);
+    const phone = await fixture.startDevice(ANA, 'a2');
+    await phone.e2ee.beginAnew();
+    assert.ok(phone.isReady);
+  });
+
   it('rotates keys in other conversations even if one group has a member without keys', async () => {
     const fixture = new E2eeFixture();
     const [ana] = [

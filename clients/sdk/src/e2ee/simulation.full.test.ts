@@ -3,8 +3,9 @@
 /** Checks that authorized users can read each message and no one else can. `npm run worlds` runs more simulations. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { E2eeSimulation, type SimulationResult } from '../../test/e2ee-simulation.ts';
+import { E2eeSimulation } from '../../test/e2ee-simulation.ts';
 import { listFixedAndDerivedSeeds } from '../../test/test-seed.ts';
+import type { SimulationResult } from '../../test/world/world.ts';
 
 const RUNS = 3;
 /** Any new request reorders a simulation, so further seeds run until every outcome has occurred. */
