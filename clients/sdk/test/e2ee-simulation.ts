@@ -3,11 +3,12 @@
  * end, a new device of every user must read what it should and send, and nobody may decrypt anything else
  * (world/final-checks.ts). Forward secrecy is on for three seeds in four.
  */
+import type { ActionName } from './conversation-actions.ts';
 import { addDevice } from './world/account-actions.ts';
 import { ACTIONS } from './world/actions.ts';
 import { createGroup } from './world/conversation-changes.ts';
 import { verifyWorld } from './world/final-checks.ts';
-import { type SimulationResult, World } from './world/world.ts';
+import { type Action, type SimulationResult, World } from './world/world.ts';
 
 export interface E2eeSimulationOptions {
   readonly seed: number;
@@ -21,10 +22,16 @@ const GROUPS = 2;
 const USERS_MIN = 3;
 const DEVICES_PER_USER = 2.5;
 
-/** Has each action as many times as its weight. */
-const DECK = Object.entries(ACTIONS).flatMap(([name, [weight, run]]) =>
-  Array.from({ length: weight }, () => ({ name, run })),
-);
+/** A world whose seed is a multiple of this draws `KEY_ACTIONS` more often, because their faults need several in a row. */
+export const KEY_SEED_STEP = 3;
+const KEY_ACTIONS: readonly string[] = [
+  'createRecoveryKey',
+  'recoverDevice',
+  'removeDevice',
+  'changePassword',
+  'resetPassword',
+] satisfies ActionName[];
+const KEY_ACTION_FACTOR = 4;
 
 export class E2eeSimulation {
   readonly #options: E2eeSimulationOptions;
@@ -48,9 +55,10 @@ export class E2eeSimulation {
     for (let i = 0; i < users; i++) await world.signUp();
     for (let i = users; i < devices; i++) await addDevice(world, world.random.pick(world.users));
     for (let i = 0; i < GROUPS; i++) createGroup(world.pickActor(), 'mls');
+    const deck = buildDeck(seed);
     while (world.step++ < steps) {
       const actor = world.pickActor();
-      const { name, run } = world.random.pick(DECK);
+      const { name, run } = world.random.pick(deck);
       trace?.(`${actor.device.parts.deviceId}: ${name}`);
       await run(actor);
     }
@@ -63,4 +71,15 @@ export class E2eeSimulation {
       await device.port.stop();
     return world.outcome;
   }
+}
+
+/** Has each action as many times as its weight. */
+function buildDeck(seed: number): { readonly name: string; readonly run: Action[1] }[] {
+  return Object.entries(ACTIONS).flatMap(([name, [weight, run]]) => {
+    const isFavored = seed % KEY_SEED_STEP === 0 && KEY_ACTIONS.includes(name);
+    return Array.from({ length: weight * (isFavored ? KEY_ACTION_FACTOR : 1) }, () => ({
+      name,
+      run,
+    }));
+  });
 }

@@ -3,13 +3,13 @@
 /** Checks that authorized users can read each message and no one else can. `npm run worlds` runs more simulations. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { E2eeSimulation } from '../../test/e2ee-simulation.ts';
+import { E2eeSimulation, KEY_SEED_STEP } from '../../test/e2ee-simulation.ts';
 import { listFixedAndDerivedSeeds } from '../../test/test-seed.ts';
 import type { SimulationResult } from '../../test/world/world.ts';
 
-const RUNS = 3;
+const RUNS = 2;
 /** Any new request reorders a simulation, so further seeds run until every outcome has occurred. */
-const SEED_MAX = 30;
+const SEED_MAX = 90;
 const EXPECTED = ['opened', 'closed', 'passwordResets', 'survived', 'invalidated'] as const;
 
 describe('simulated encrypted conversations', function () {
@@ -25,7 +25,12 @@ describe('simulated encrypted conversations', function () {
     const findMissing = (): string[] =>
       EXPECTED.filter((name) => outcomes.every((outcome) => outcome[name] === 0));
     for (const seed of listFixedAndDerivedSeeds(RUNS)) await run(seed);
-    for (let seed = RUNS + 1; seed <= SEED_MAX && findMissing().length > 0; seed++) await run(seed);
+    for (
+      let seed = KEY_SEED_STEP;
+      seed <= SEED_MAX && findMissing().length > 0;
+      seed += KEY_SEED_STEP
+    )
+      await run(seed);
     assert.deepEqual(findMissing(), []);
   });
 });
