@@ -157,8 +157,7 @@ describe('a recovery key', () => {
     await phone.until(() => vault.get('packages')?.version !== versionBefore);
     await phone.write(DM, 'after');
     await thief.recoverFromHistory(code);
-    const texts = await readTexts(thief);
-    assert.deepEqual([texts.length, texts.at(-1)], [3, undefined]);
+    assert.deepEqual((await readTexts(thief)).filter(Boolean), ['before', 'exposed']);
   });
 
   it('is reported as invalidated once no remaining device has seen the code, until it is replaced', async () => {
