@@ -25,6 +25,7 @@ const ALLOWED = new Set([
   // Applications can override each of these released keys separately.
   'components chatReasons.CORRUPT_ENTRY',
   'components mentionGroup',
+  'components notAMember',
   'components reasons.TOKEN_EXPIRED',
   'components reasons.TOKEN_INVALID',
 ]);

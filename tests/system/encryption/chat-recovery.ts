@@ -88,7 +88,9 @@ export function describeChatRecovery(server: ServerUnderTest): void {
       await laptop.see(group.id, ['[reset]', 'third']);
       await laptop.send(group.id, 'reply');
       await mum.see(group.id, ['first', 'second', 'third', 'reply']);
-      const { rows } = mum.open(group.id).get();
+      const timeline = mum.open(group.id);
+      await waitFor(() => mum.readLines(timeline).length === 4, 'the history');
+      const { rows } = timeline.get();
       const changed = rows.flatMap((row) => (row.is === 'service' && row.secured?.changed) || []);
       assert.deepEqual(changed, [laptop.userId]);
       await waitForName(laptop.client.conversation(group.id));

@@ -111,7 +111,7 @@ export class FamilyDevice {
 
   /** Returns the texts, with `[cause]` for each line that replaces unreadable messages. */
   readLines(timeline: Timeline): string[] {
-    const reader = { me: this.userId, isLocked: this.e2ee.state.get().phase === 'locked' };
+    const reader = { me: this.userId, phase: this.e2ee.state.get().phase };
     return collapseUnreadable(timeline.get().rows, 0).flatMap((row) => {
       if (row.is === 'waiting') return `[${explainUnreadable(row, reader).cause}]`;
       return row.is === 'message' ? (row.content?.text?.body ?? '') : [];

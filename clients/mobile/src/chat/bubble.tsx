@@ -14,7 +14,7 @@ import { isEncryptionProblem, SendProblem, Undecrypted } from '../encryption/mes
 import { Attachments } from '../media/attachments.tsx';
 import { describeFileFailure } from '../media/file-problems.ts';
 import { Button, Label } from '../ui/controls.tsx';
-import { describeReason } from '../ui/errors.ts';
+import { describeSendFailure } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { formatTime } from '../ui/time.ts';
 import { findMissingFeature, getBubbleText, isPreview, useQuoteSummary } from './content.ts';
@@ -202,7 +202,7 @@ function Failure({ pending, isSend }: { pending: MessageRef; isSend: boolean }) 
     <>
       <Label role="alert" size="small" color="danger">
         {isSend ? strings.notSent : strings.notChanged}{' '}
-        {describeFileFailure(state) ?? (state.metadata?.['text'] || describeReason(state.reason))}
+        {describeFileFailure(state) ?? describeSendFailure(state)}
       </Label>
       <View style={{ flexDirection: 'row' }}>
         {state.retryable && <Button label={strings.retry} onPress={() => pending.retry()} />}

@@ -17,6 +17,7 @@ export function isEncryptionProblem(state: SendState): boolean {
 
 export function SendProblem({ pending }: { pending: MessageRef }) {
   const state = useStore(pending.state);
+  if (state.is === 'SENDING' && state.waitUserId) return <Keyless userId={state.waitUserId} />;
   if (state.is === 'SENDING' && state.waitReason)
     return (
       <Hint
@@ -30,12 +31,14 @@ export function SendProblem({ pending }: { pending: MessageRef }) {
   if (state.is !== 'FAILED' || !isEncryptionProblem(state)) return null;
   // `retry` sends such a message in plaintext, so the button says so.
   const isPlain = state.metadata?.['cause'] === 'not_encrypted';
+  const keyless = state.reason === 'KEYS_EXHAUSTED' && state.metadata?.['userId'];
 
   return (
     <View>
       <Label role="alert" size="small" color="danger">
         {strings.notSent} {isPlain ? strings.resendUnencrypted : describeReason(state.reason)}
       </Label>
+      {keyless ? <Keyless userId={keyless} /> : null}
       {(isPlain || state.retryable) && (
         <Button
           label={isPlain ? strings.sendUnencrypted : strings.retry}
@@ -45,6 +48,10 @@ export function SendProblem({ pending }: { pending: MessageRef }) {
       <Button label={strings.discard} onPress={() => pending.cancel()} />
     </View>
   );
+}
+
+function Keyless({ userId }: { userId: string }) {
+  return <Hint text={strings.noKeysYet(useName(userId))} />;
 }
 
 interface RowProps<Row> {

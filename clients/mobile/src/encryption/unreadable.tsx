@@ -15,8 +15,8 @@ import { useColors } from '../ui/theme.ts';
 import { useEncryption } from './use-encryption.ts';
 
 export function UnreadableLine(props: { conversation: Conversation; row: WaitingRow }) {
-  const isLocked = useEncryption().phase === 'locked';
-  const reader = { ...useInfo(props.conversation), me: useMe().userId, isLocked };
+  const { phase } = useEncryption();
+  const reader = { ...useInfo(props.conversation), me: useMe().userId, phase };
   return (
     <View style={[styles.box, { backgroundColor: useColors().incoming }]}>
       <Label size="small" color="muted" style={styles.text}>

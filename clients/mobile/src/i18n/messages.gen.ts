@@ -37,12 +37,17 @@ export type Messages = {
   encrypted: string;
   waitingForMessage: string;
   cannotDecrypt: string;
+  noKeysYet: (name: string) => string;
+  messageNotLoaded: string;
+  keysUnavailable: string;
   unreadable: {
     locked: string;
     reset: string;
     noKey: string;
     waiting: string;
+    unavailable: string;
     reported: string;
+    askSender: string;
     preview: string;
   };
   securedFromHere: string;
@@ -239,6 +244,8 @@ export type Messages = {
   };
   reportSealedNote: string;
   oneMoment: string;
+  lostByServer: string;
+  otherwise: string;
   hints: {
     dismiss: string;
     undecrypted: (name: string) => string;
@@ -394,7 +401,6 @@ export type Messages = {
   plainByAge: string;
   unlistedReader: string;
   encryptGroupNote: string;
-  noKeysYet: (name: string) => string;
   othersNeedHttps: string;
   addNewPeopleTo: (name: string) => string;
   allowSignup: string;

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 663;
+export const MESSAGE_COUNT = 668;
 
 export type Messages = {
   commonPassword: string;
@@ -20,12 +20,17 @@ export type Messages = {
   encrypted: string;
   waitingForMessage: string;
   cannotDecrypt: string;
+  noKeysYet: (name: string) => string;
+  messageNotLoaded: string;
+  keysUnavailable: string;
   unreadable: {
     locked: string;
     reset: string;
     noKey: string;
     waiting: string;
+    unavailable: string;
     reported: string;
+    askSender: string;
     preview: string;
   };
   securedFromHere: string;
@@ -289,6 +294,8 @@ export type Messages = {
   };
   reportSealedNote: string;
   oneMoment: string;
+  lostByServer: string;
+  otherwise: string;
   hints: {
     dismiss: string;
     undecrypted: (name: string) => string;
@@ -363,7 +370,6 @@ export type Messages = {
   showPassword: string;
   hidePassword: string;
   forOperator: (fix: string) => string;
-  otherwise: string;
   backToList: string;
   roles: {
     owner: string;
@@ -456,7 +462,6 @@ export type Messages = {
   remove: string;
   sendAgain: string;
   mutedByModerator: (until: string) => string;
-  lostByServer: string;
   copied: string;
   notCopied: string;
   states: {

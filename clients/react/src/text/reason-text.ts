@@ -7,6 +7,7 @@ export function describeReason(reason: string | undefined): string {
 }
 
 export function describeError(error: unknown): string {
+  if (getMetadata(error)['cause'] === 'not_loaded') return strings.messageNotLoaded;
   return describeReason(getReason(error));
 }
 

@@ -35,6 +35,8 @@ describe('row failures', () => {
     ['QUOTA_EXCEEDED', { limit: 'application', max: '1000000' }, /app’s storage \(1 MB\).*admin/],
     ['QUOTA_EXCEEDED', { limit: 'disk' }, /disk.*admin/],
     ['QUOTA_EXCEEDED', { kindsMax: '20' }, /^Not sent. A limit has been reached/],
+    ['MESSAGE_UNKNOWN', {}, /^Not sent. The message that this refers to is no longer available/],
+    ['MESSAGE_UNKNOWN', { cause: 'keys_unavailable' }, /encryption keys. Try again/],
     ['PAYLOAD_TOO_LARGE', { field: 'sizeBytes', max: '3000000' }, /up to 3 MB.*admin/],
   ] as const)
     it(`explain ${reason} with ${JSON.stringify(metadata)}`, () => {

@@ -31,6 +31,7 @@ function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | unde
   // The SDK marks this as final, so that no program resends it without asking.
   if (cause === 'not_encrypted')
     return { ...known, retryable: true, text: `${what} ${strings.resendUnencrypted}` };
+  if (cause === 'keys_unavailable') return { ...known, text: `${what} ${strings.keysUnavailable}` };
   const fileText = strings.fileCauses[cause];
   const isTemporary = cause === 'scan_failed' || state.reason === 'BACKEND_UNAVAILABLE';
   if (fileText !== undefined)

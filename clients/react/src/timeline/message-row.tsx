@@ -81,7 +81,8 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const time = useTimes().formatTime(row.timeMs);
   // Animate the message into place if the user has just written it.
   const [isFresh] = useState(row.sequence === undefined && !isPreview(row));
-  const isWaiting = state !== undefined && 'waitReason' in state;
+  const lacksKeys = state?.is === 'FAILED' && state.reason === 'KEYS_EXHAUSTED';
+  const isWaiting = lacksKeys || (state !== undefined && 'waitReason' in state);
   const hasHint =
     !row.deleted && (isWaiting || isUndecrypted(state) || writtenMentions.has(row.key));
   const isWorkspace = useLayout() === 'workspace';

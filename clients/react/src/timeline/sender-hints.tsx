@@ -1,8 +1,9 @@
 /** Hints below a message that only its sender sees: why it waits, who was not notified, and who could not decrypt it. */
 import type { MessageRow } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import { usePerson, useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
+import { getDisplayName } from '../text/names.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { lazyModule } from '../ui/lazy-module.ts';
 import { Hint } from './hint.tsx';
@@ -25,7 +26,10 @@ export function SenderHints(props: {
 
 function WaitHint({ row }: { readonly row: MessageRow }): ReactNode {
   const state = useStore(row.state);
+  if (state?.is === 'FAILED' && state.reason === 'KEYS_EXHAUSTED' && state.metadata?.['userId'])
+    return <KeylessHint userId={state.metadata['userId']} />;
   if (state?.is !== 'SENDING' || state.waitReason === undefined) return null;
+  if (state.waitUserId) return <KeylessHint userId={state.waitUserId} />;
   return (
     <Hint>
       <p>
@@ -33,6 +37,14 @@ function WaitHint({ row }: { readonly row: MessageRow }): ReactNode {
           ? strings.linkToStart
           : describeReason(state.waitReason)}
       </p>
+    </Hint>
+  );
+}
+
+function KeylessHint({ userId }: { readonly userId: string }): ReactNode {
+  return (
+    <Hint>
+      <p>{strings.noKeysYet(getDisplayName(usePerson(userId)) || strings.someone)}</p>
     </Hint>
   );
 }

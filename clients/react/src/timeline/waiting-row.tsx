@@ -2,8 +2,8 @@
 import type { WaitingRow } from '@parley/sdk';
 import { describeUnreadable, explainUnreadable } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
-import type { ReactNode } from 'react';
-import { useEncryption } from '../encryption/use-encryption.ts';
+import { type ReactNode, useContext } from 'react';
+import { EncryptionContext } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -13,8 +13,10 @@ export function WaitingArticle(props: FeedItemProps & { readonly row: WaitingRow
   const { row } = props;
   const client = useClient();
   const info = useStore(client.conversation(useConversationScope().conversationId).info);
-  const isLocked = useEncryption().phase === 'locked';
-  const why = explainUnreadable(row, { ...info, me: client.me.get().userId, isLocked });
+  // The components do not know the state of an application's own `e2ee`.
+  const state = useStore(useContext(EncryptionContext)?.state);
+  const phase = state?.phase ?? (client.encrypted ? 'starting' : 'off');
+  const why = explainUnreadable(row, { ...info, me: client.me.get().userId, phase });
   const text = describeUnreadable(why, strings);
   return (
     <article

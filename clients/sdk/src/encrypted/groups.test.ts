@@ -1,7 +1,7 @@
 /** Tests encrypted groups from their members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FakeEncryption, FakeKeys, decryptBody } from '../../test/fake-encryption.ts';
+import { FakeEncryption, FakeKeys, decryptBody, encryptBody } from '../../test/fake-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import {
   ANA,
@@ -11,7 +11,9 @@ import {
   textContent,
   getTexts,
   ClientFixture,
+  messages,
 } from '../../test/client-fixture.ts';
+import { ClientError } from '../protocol/errors.ts';
 
 class GroupFixture extends ClientFixture {
   readonly keys: FakeKeys = new FakeKeys(this.server);
@@ -25,6 +27,16 @@ class GroupFixture extends ClientFixture {
 
   encrypted(user: string): Promise<TestDevice> {
     return this.startDevice(user, { e2ee: new FakeEncryption() });
+  }
+
+  /** Ana creates a group with Bo, and writes to it. */
+  async createCrew() {
+    const ana = await this.encrypted(ANA);
+    const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
+    assert.ok(made !== undefined);
+    made.send(textContent('hello'));
+    await this.advance(3_000);
+    return { ana, made, group: this.server.conversations.get(made.id) ?? assert.fail() };
   }
 
   /** Adds a user to a group, giving them access to messages from this point on. */
@@ -102,6 +114,66 @@ describe('encrypted groups', () => {
       await client.stop();
       assert.equal(host.timerCount, 0);
     }
+  });
+
+  it('send their name to a member who has cleared its row and asks once', async () => {
+    const fixture = new GroupFixture();
+    const { made, group } = await fixture.createCrew();
+    Object.assign(group.members.get(BO) ?? {}, { historyFrom: group.head + 1 });
+    const seen = (await fixture.encrypted(BO)).client.conversation(made.id);
+    await fixture.advance(5_000);
+    assert.equal(seen.info.get().name, '');
+    await fixture.advance(120_000);
+    assert.equal(seen.info.get().name, 'The crew');
+    const requests = group.written.filter(
+      ({ body = {} }) => body.sealed?.kind === 'app' && decryptBody(body).update?.needsInfo,
+    );
+    assert.equal(requests.length, 1);
+  });
+
+  it('keep their name if a member who missed a rename resends the former one', async () => {
+    const fixture = new GroupFixture();
+    const { made, group } = await fixture.createCrew();
+    const since = { name: group.head };
+    const renaming = made.update({ name: 'Old salts' });
+    await fixture.advance(1_000);
+    await renaming;
+    const { mlsCommit = 0 } = group.getResource(ANA);
+    const update = { fields: [], name: 'The crew' };
+    fixture.server.append(group, BO, encryptBody({ update: { ...update, since } }, mlsCommit));
+    await fixture.advance(1_000);
+    assert.equal(made.info.get().name, 'Old salts');
+    fixture.server.append(group, BO, encryptBody({ update }, mlsCommit));
+    await fixture.advance(1_000);
+    assert.equal(made.info.get().name, 'The crew');
+  });
+
+  it('offer to retry a message that version 0.7.0 could not encrypt', async () => {
+    const fixture = new GroupFixture();
+    const { made } = await fixture.createCrew();
+    const e2ee = new FakeEncryption();
+    const connect = e2ee.connect.bind(e2ee);
+    const seal = () => Promise.reject(new ClientError('MESSAGE_UNKNOWN', 'message not found'));
+    e2ee.connect = (client) => ({ ...connect(client), seal });
+    const { client, store } = await fixture.startDevice(BO, { e2ee });
+    client.conversation(made.id).send(textContent('reply'));
+    await fixture.advance(1_000);
+    await client.stop();
+
+    const upgraded = await fixture.startDevice(BO, { store, e2ee: new FakeEncryption() });
+    const timeline = upgraded.client.conversation(made.id).timeline();
+    const theirs = made.timeline();
+    await fixture.advance(1_000);
+    const pending = messages(timeline).at(-1)?.pending ?? assert.fail();
+    assert.deepEqual(pending.state.get(), {
+      is: 'FAILED',
+      reason: 'MESSAGE_UNKNOWN',
+      retryable: true,
+      metadata: { cause: 'keys_unavailable' },
+    });
+    pending.retry();
+    await fixture.advance(1_000);
+    assert.deepEqual(getTexts(theirs), ['hello', 'reply']);
   });
 
   it('hide plaintext rows, which only the server can have inserted', async () => {

@@ -26,7 +26,8 @@ describe('a phone lost on Monday', () => {
     await bo.write(DM, 'welcome back');
     for (const reader of [next, bo])
       assert.deepEqual(await readTexts(reader), ['on Monday', 'on Tuesday', 'welcome back']);
-    assert.deepEqual(await readTexts(found), ['on Monday', undefined, undefined]);
+    // The commit stays pending too, because the phone cannot read the vault.
+    assert.deepEqual(await readTexts(found), ['on Monday', undefined, undefined, undefined]);
     for (const each of [phone, found, next, bo]) await each.port.stop();
   });
 });

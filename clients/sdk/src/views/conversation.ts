@@ -221,7 +221,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     const pending = this.#context.outbox.getRef(key);
     if (pending?.cancel() === true) return pending;
     const sequence = this.#findSequence(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
+    if (sequence === undefined) throw notLoadedError();
     this.#context.setSettings(this.id, { hide: [sequence] });
     return createCompletedRef(key, { conversationId: this.id, sequence, timeMs: 0 });
   }
@@ -245,8 +245,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   forward(key: Key, to: Conversation): MessageRef {
     const row = this.#findRow(key);
-    if (row?.content === undefined || row.sequence === undefined)
-      throw new ClientError('MESSAGE_UNKNOWN', 'the message is not loaded or not sent');
+    if (row?.content === undefined || row.sequence === undefined) throw notLoadedError();
     const forwardOf = buildMessageId(this.id, { timeMs: row.timeMs, sequence: row.sequence });
     const isCopy = row.content.forwardOf ?? row.content.origin?.sender;
     const forwardUserId = isCopy ? row.content.forwardUserId : row.sender;
@@ -289,7 +288,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   async report(key: Key, words: string): Promise<void> {
     const sequence = this.#findSequence(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
+    if (sequence === undefined) throw notLoadedError();
     await this.#context.people.createReport({
       conversationId: this.id,
       sequences: [sequence],
@@ -574,7 +573,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   #toRowRef(key: Key): RowRef {
     if (this.#context.outbox.entries.entry(key) !== undefined) return { key };
     const sequence = this.#findSequence(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
+    if (sequence === undefined) throw notLoadedError();
     return { sequence };
   }
 
@@ -611,4 +610,9 @@ export class LiveConversation implements Conversation, TimelineOwner {
       nowMs: this.#context.host.nowMs(),
     };
   }
+}
+
+function notLoadedError(): ClientError {
+  const metadata = { cause: 'not_loaded' };
+  return new ClientError('MESSAGE_UNKNOWN', 'the message is not loaded or not sent', { metadata });
 }

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 843;
+export const MESSAGE_COUNT = 836;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -124,7 +124,6 @@ export type Messages = {
   plainByAge: string;
   unlistedReader: string;
   encryptGroupNote: string;
-  noKeysYet: (name: string) => string;
   othersNeedHttps: string;
   addNewPeopleTo: (name: string) => string;
   allowSignup: string;
@@ -184,11 +183,6 @@ export type Messages = {
   changingKeys: string;
   keysChanged: string;
   keysNotChanged: string;
-  recoveryAtRisk: string;
-  keepRecoveryKey: string;
-  recoveryKept: string;
-  recoveryUnsaved: string;
-  keySaved: string;
   codeEnded: string;
   codeEndedMore: string;
   recoveryLegacy: string;
@@ -796,7 +790,6 @@ export type Messages = {
   newPassword: string;
   newPasswordNote: string;
   changePassword: string;
-  resetMayEndKey: string;
   passwordChanged: string;
   signOutDevice: (name: string) => string;
   signOutOthers: string;

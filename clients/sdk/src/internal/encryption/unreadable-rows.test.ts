@@ -52,12 +52,21 @@ describe('unreadable rows', () => {
     assert.equal(getKeys([HOLE, waiting(5, 'no-key'), waiting(6, 'no-key')]), 'hole k6');
   });
 
+  it('do not wait for keys on a device that cannot decrypt', () => {
+    const row = waiting(3) as WaitingRow;
+    const phases = ['starting', 'ready', 'locked', 'off'] as const;
+    assert.deepEqual(
+      phases.map((phase) => explainUnreadable(row, { me: 'ana', phase }).cause),
+      ['waiting', 'waiting', 'locked', 'unavailable'],
+    );
+  });
+
   it('mention a resend only if this user reported one of their messages', () => {
     const [run] = collapseUnreadable([waiting(3, 'reset'), waiting(6, 'reset')], 0);
     const isReported = (userId: string, from: number): boolean =>
       explainUnreadable(run as WaitingRow, {
         me: 'ana',
-        isLocked: false,
+        phase: 'ready',
         undecrypted: [{ userId, from, through: from }],
       }).isReported;
     assert.deepEqual(

@@ -1,5 +1,6 @@
 /** Turns consecutive messages that this device cannot read into one row, and decides what that row says. */
 import type { Info } from '../../conversation-interface.ts';
+import type { EncryptionPhase } from '../../e2ee/e2ee-interface.ts';
 import type { Row, WaitingRow } from '../../message-interface.ts';
 
 interface UnreadableRun extends WaitingRow {
@@ -7,8 +8,20 @@ interface UnreadableRun extends WaitingRow {
   readonly from?: number;
 }
 
+interface Reader extends Pick<Info, 'undecrypted'> {
+  readonly me: string;
+  readonly phase: EncryptionPhase;
+}
+
+const CAUSES = {
+  starting: 'waiting',
+  ready: 'waiting',
+  locked: 'locked',
+  off: 'unavailable',
+} as const;
+
 export interface Unreadable {
-  readonly cause: NonNullable<WaitingRow['lost']> | 'locked' | 'waiting';
+  readonly cause: NonNullable<WaitingRow['lost']> | 'locked' | 'unavailable' | 'waiting';
   readonly isSeveral: boolean;
   /** True if this user has reported some of the messages to their senders, who can resend them. */
   readonly isReported: boolean;
@@ -38,13 +51,10 @@ export function collapseUnreadable(
   return top?.is === 'hole' && isAllAbove && !plaintextThrough ? shown.slice(1) : shown;
 }
 
-export function explainUnreadable(
-  row: WaitingRow,
-  reader: Pick<Info, 'undecrypted'> & { readonly me: string; readonly isLocked: boolean },
-): Unreadable {
+export function explainUnreadable(row: WaitingRow, reader: Reader): Unreadable {
   const first = getFirst(row);
   return {
-    cause: row.lost ?? (reader.isLocked ? 'locked' : 'waiting'),
+    cause: row.lost ?? CAUSES[reader.phase],
     isSeveral: first < row.sequence,
     isReported: (reader.undecrypted ?? []).some(
       ({ userId, from, through }) =>

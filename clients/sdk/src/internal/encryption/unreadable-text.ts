@@ -5,7 +5,10 @@ interface UnreadableStrings {
   readonly waitingForMessage: string;
   readonly cannotDecrypt: string;
   readonly unreadable: Readonly<
-    Record<'locked' | 'reset' | 'noKey' | 'waiting' | 'reported', string>
+    Record<
+      'locked' | 'reset' | 'noKey' | 'waiting' | 'unavailable' | 'reported' | 'askSender',
+      string
+    >
   >;
 }
 
@@ -13,9 +16,11 @@ export function describeUnreadable(
   { cause, isSeveral, isReported }: Unreadable,
   { unreadable, ...strings }: UnreadableStrings,
 ): string {
-  if (cause === 'locked') return unreadable.locked;
+  if (cause === 'locked' || cause === 'unavailable') return unreadable[cause];
   if (cause === 'waiting') return isSeveral ? unreadable.waiting : strings.waitingForMessage;
   if (cause === 'no-key' && isReported && !isSeveral) return strings.cannotDecrypt;
   const why = cause === 'reset' ? unreadable.reset : unreadable.noKey;
-  return isReported ? `${why} ${unreadable.reported}` : why;
+  if (isReported) return `${why} ${unreadable.reported}`;
+  // A member who cannot post, or who joined later, sends no report.
+  return cause === 'reset' ? why : `${why} ${unreadable.askSender}`;
 }
