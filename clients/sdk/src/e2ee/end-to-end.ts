@@ -225,7 +225,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     const opened = await this.#open();
     if (opened?.account.account === undefined) return [];
     const lost: number[] = [];
-    const unmarked = rows.map(({ sealed: { lost: _, ...sealed }, ...row }) => ({ ...row, sealed }));
+    const unmarked = rows.map((row) => {
+      const { lost: _lost, ...sealed } = row.sealed;
+      return { ...row, sealed };
+    });
     await this.open(id, unmarked, (sequence) => lost.push(sequence));
     // Sending the report would re-create the group without the repair's random delay.
     if (lost.length > 0) await this.#repairs.run(id, this.#getKeys(id, opened));

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 836;
+export const MESSAGE_COUNT = 842;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -183,6 +183,11 @@ export type Messages = {
   changingKeys: string;
   keysChanged: string;
   keysNotChanged: string;
+  recoveryAtRisk: string;
+  keepRecoveryKey: string;
+  recoveryKept: string;
+  recoveryUnsaved: string;
+  keySaved: string;
   codeEnded: string;
   codeEndedMore: string;
   recoveryLegacy: string;
@@ -790,6 +795,7 @@ export type Messages = {
   newPassword: string;
   newPasswordNote: string;
   changePassword: string;
+  resetMayEndKey: string;
   passwordChanged: string;
   signOutDevice: (name: string) => string;
   signOutOthers: string;
