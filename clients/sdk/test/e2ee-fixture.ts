@@ -76,6 +76,10 @@ export async function readTexts(
   device: E2eeDevice,
   id: ConversationId = DM,
 ): Promise<(string | undefined)[]> {
-  const bodies = [...(await device.read(id)).values()];
+  const { rows = [] } = device.parts.server.logs.get(id) ?? {};
+  // A removed device that cannot read the vault leaves a commit pending, but a commit is not a message.
+  const isShown = (sequence: number): boolean =>
+    !(device.isReady || device.isRemoved) || rows[sequence - 1]?.content?.sealed?.kind !== 'commit';
+  const bodies = [...(await device.read(id))].flatMap(([at, body]) => (isShown(at) ? [body] : []));
   return bodies.filter((body) => body === undefined || body.message !== undefined).map(getBodyText);
 }

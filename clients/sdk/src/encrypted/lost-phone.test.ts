@@ -26,8 +26,7 @@ describe('a phone lost on Monday', () => {
     await bo.write(DM, 'welcome back');
     for (const reader of [next, bo])
       assert.deepEqual(await readTexts(reader), ['on Monday', 'on Tuesday', 'welcome back']);
-    // The commit stays pending too, because the phone cannot read the vault.
-    assert.deepEqual(await readTexts(found), ['on Monday', undefined, undefined, undefined]);
+    assert.deepEqual(await readTexts(found), ['on Monday', undefined, undefined]);
     for (const each of [phone, found, next, bo]) await each.port.stop();
   });
 });
