@@ -62,12 +62,11 @@ export function Sheet(props: SheetProps): ReactNode {
       }}
     >
       <div className="sheet-head">
-        {props.back !== undefined && (
+        {props.back !== undefined && !isRequired && (
           <button
             type="button"
             className="icon-button"
             aria-label={strings.back}
-            disabled={isRequired}
             onClick={props.back}
           >
             <Icon name="back" />
@@ -78,7 +77,7 @@ export function Sheet(props: SheetProps): ReactNode {
           type="button"
           className="icon-button"
           aria-label={strings.close}
-          disabled={isRequired}
+          style={isRequired ? { visibility: 'hidden' } : undefined}
           onClick={props.close}
         >
           <Icon name="close" />

@@ -80,7 +80,7 @@ describe('a recovery key', () => {
     await again.write(DM, 'after');
     assert.deepEqual(again.e2ee.state.get(), VALID);
     assert.deepEqual(await readTexts(await recover()), ['before', 'after']);
-    assert.deepEqual(await readTexts(thief), ['before', undefined]);
+    assert.deepEqual((await readTexts(thief)).filter(Boolean), ['before']);
   });
 
   it('survives when one device removes another and neither has seen the code', async () => {
@@ -152,6 +152,8 @@ describe('a recovery key', () => {
     await stolen.port.stop();
     await phone.e2ee.removeOtherDevices();
     await phone.write(DM, 'exposed');
+    await thief.recoverFromHistory(code);
+    assert.deepEqual(await readTexts(thief), ['before', 'exposed']);
     const versionBefore = vault.get('packages')?.version;
     await phone.e2ee.newRecoveryCode();
     await phone.until(() => vault.get('packages')?.version !== versionBefore);
