@@ -126,6 +126,7 @@ describe('forward secrecy', function () {
       await family.ana.e2ee.setVerified(BO, true);
       await exchangeSecrets(family);
       const recovered = await family.recover(code);
+      await family.settle();
       assert.equal((await recovered.e2ee.safetyNumber(BO))?.isVerified, true);
     }),
   );
