@@ -261,10 +261,13 @@ function* requireUsableInvite(
   if (found.application !== BUILT_IN || !(yield* isInviteAuthorized(code, found)))
     throw unknownInviteError();
   const { usedUp, expireTimeMs, closed } = found;
-  if ((usedUp && !mayBeUsedUp) || (expireTimeMs > 0 && expireTimeMs <= context.wallMs()))
+  if (expireTimeMs > 0 && expireTimeMs <= context.wallMs())
+    throw new ParleyError('INVITE_EXPIRED', 'the invitation has expired: ask for a new one');
+  if (usedUp && !mayBeUsedUp)
     throw new ParleyError(
       'INVITE_EXPIRED',
-      'the invitation has expired or reached its usage limit',
+      'the invitation has reached its usage limit: ask for a new one',
+      { cause: 'used' },
     );
   if (closed) throw new ParleyError('CONVERSATION_CLOSED', 'the conversation is closed');
   return found;

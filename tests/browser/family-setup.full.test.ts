@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/onboarding clients/web/src/account/https-note clients/web/src/admin/invite- clients/web/src/info/invite-sheet clients/web/public/https clients/sdk/src/internal/account/family-group
+// @covers clients/web/src/onboarding clients/web/src/account/entered-invitation clients/web/src/account/join-link clients/web/src/info/join-sheet clients/web/src/account/https-note clients/web/src/admin/invite- clients/web/src/info/invite-sheet clients/web/public/https clients/sdk/src/internal/account/family-group
 /** A family's first chat is an encrypted group, and one link leads a relative into it. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -7,7 +7,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
-import { logIn } from './api.ts';
+import { call, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
 import { RunningServer } from './running-server.ts';
 import {
@@ -181,6 +181,87 @@ describe('a workspace for friends and family', function () {
     const late = await open(second);
     await late.getByText(/Ask .* new (invitation|link)/).waitFor();
     assert.equal(await late.getByLabel('Username').count(), 0);
+  });
+
+  const getCode = (): string => new URL(link).searchParams.get('invite') ?? '';
+  const getOtherLink = (): string => link.replace(/^http:\/\/[^/]+/, 'https://other.invalid');
+  const waitForGroup = (page: Page): Promise<void> => page.locator('.head .lock-mark').waitFor();
+  const asAdmin = async (path: string, body: object = {}): Promise<Record<string, unknown>> =>
+    call(`POST ${server.url}/${path}`, body, (await logIn(server.url, 'ana')).token);
+  const admin = (method: string, body?: object): ReturnType<typeof asAdmin> =>
+    asAdmin(`parley.admin.v1.AdminService/${method}`, body);
+  let member: Page;
+
+  it('joins the group from a code that is typed at sign-up', async () => {
+    member = await open('/?signup');
+    const field = member.getByLabel('Invitation code');
+    await field.fill('aaaaaaaaaaaaaaaa');
+    await signUp(member, 'dee');
+    await member.getByText('This invitation is no longer valid.').waitFor();
+    await field.fill(` ${getCode()}.`);
+    await member.keyboard.press('Enter');
+    await waitForGroup(member);
+  });
+
+  it('opens a link that is pasted on the sign-in page', async () => {
+    const page = await open('/');
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    // Each device reaches the server through its own proxy.
+    const own = new URL(toPath(link), page.url()).href;
+    const text = `Join us: <${own.slice(0, 70)}\n${own.slice(70)}>.`;
+    await page.getByLabel('Username').focus();
+    await page.evaluate((pasted) => navigator.clipboard.writeText(pasted), text);
+    await page.keyboard.press('ControlOrMeta+v');
+    await page.getByRole('heading', { name: FAMILY, exact: true }).waitFor();
+    assert.equal(toPath(page.url()), toPath(link));
+  });
+
+  it('does not submit another server’s invitation', async () => {
+    const page = await open('/?signup');
+    const posts: string[] = [];
+    page.on('request', (request) => void posts.push(request.postData() ?? ''));
+    await page.getByLabel('Invitation code').fill(getOtherLink());
+    await signUp(page, 'eve');
+    await page.getByText('This invitation is for another server, other.invalid.').waitFor();
+    await checkBothSizes(page, 'invitation for another server');
+    assert.equal(posts.join(''), '');
+    await member.getByRole('button', { name: 'New conversation' }).first().click();
+    await member.getByRole('searchbox', { name: 'People', exact: true }).fill(getOtherLink());
+    await member.getByText('This invitation is for another server, other.invalid.').waitFor();
+    await checkBothSizes(member, 'joining another server', 'Open link');
+    await closeDialog(member);
+  });
+
+  it('joins from the search box, and explains a link that is used up', async () => {
+    const { conversationId } = await asAdmin('v1/conversations', { name: 'Cousins' });
+    const path = `v1/conversations/${String(conversationId)}/invites`;
+    const code = String((await asAdmin(path, { usesMax: 1 }))['code']);
+    await member.getByRole('button', { name: 'Search', exact: true }).first().click();
+    await member.getByRole('searchbox').fill(`Here: ${code.toUpperCase()}!`);
+    await checkAccessibility(member, 'invitation in the search box');
+    await member.keyboard.press('Enter');
+    await press(member, 'Join');
+    await member.locator('.head .name', { hasText: 'Cousins' }).waitFor();
+    const late = await open(`/join/${code}`);
+    await late.getByText('This link has been used up.').waitFor();
+  });
+
+  it('joins the group after an approval, in a new tab', async () => {
+    await admin('SetSettings', { set: ['PARLEY_SIGNUP=open', 'PARLEY_SIGNUP_CHECK=approval'] });
+    await waitFor(async () => {
+      const meta = await fetch(`${server.url}/v1/meta`);
+      return (await meta.text()).includes('"approval"');
+    }, 'the sign-up check');
+    const first = await open(new URL(link).pathname);
+    await signUp(first, 'fay');
+    await first.getByRole('heading', { name: 'Waiting for approval' }).waitFor();
+    const { signups } = (await admin('ListSignups')) as { signups: { requestId: string }[] };
+    const page = await first.context().newPage();
+    await first.close();
+    await admin('ApproveSignup', { requestId: signups[0]?.requestId });
+    await page.goto('/');
+    await signUp(page, 'fay');
+    await waitForGroup(page);
   });
 
   it('creates no readable first chat over plain HTTP, and offers the group later', async () => {

@@ -1,5 +1,6 @@
 /** The signed-in screens, in the platform's own navigation stack. */
 import { saveNotificationLanguage } from '@parley/sdk';
+import { formatInvitation } from '@parley/sdk/internal';
 import { useClient } from '@parley/sdk/react';
 import {
   DefaultTheme,
@@ -19,6 +20,7 @@ import { ReadersScreen } from './encryption/readers-screen.tsx';
 import { SafetyNumberScreen } from './encryption/safety-number-screen.tsx';
 import { language } from './i18n/strings.ts';
 import { listenForInvitations } from './account/incoming-links.ts';
+import { loadPendingJoin } from './account/pending-join.ts';
 import { InvitationScreen } from './joining/invitation-screen.tsx';
 import { ListScreen } from './list/list-screen.tsx';
 import { useRecoveredFiles } from './media/staged-files.ts';
@@ -46,7 +48,7 @@ import { useColors } from './ui/theme.ts';
 const Stack = createNativeStackNavigator<Routes>();
 
 export function Navigator() {
-  const { push } = useSession();
+  const { push, url } = useSession();
   const client = useClient();
   useEffect(() => saveNotificationLanguage(client, language), [client]);
   const navigation = useNavigationContainerRef<Routes>();
@@ -67,6 +69,16 @@ export function Navigator() {
         : undefined,
     [isReady],
   );
+  useEffect(() => {
+    if (!isReady) return;
+    void loadPendingJoin(url).then((pending) => {
+      // A link that the user has just opened comes first.
+      if (pending && navigation.isReady() && navigation.getCurrentRoute()?.name !== 'invitation')
+        navigation.navigate('invitation', {
+          link: formatInvitation({ url, groupCode: pending.code }),
+        });
+    });
+  }, [isReady]);
   return (
     <NavigationContainer
       ref={navigation}

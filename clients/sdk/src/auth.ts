@@ -6,7 +6,7 @@ import type { Credential, CredentialWhy, LiveRefresh } from './account-interface
 import { platformHost } from './host.ts';
 import type { DeviceId, InvitePreview, Tokens, User } from './protocol/contract.ts';
 import { ClientError, getReason, getRetryAfterMs } from './protocol/errors.ts';
-import { parseInviteCode } from './protocol/invite-code.ts';
+import { toGroupCode } from './protocol/invitation-url.ts';
 import { requestJson } from './protocol/rest-request.ts';
 import { newUuid } from './protocol/uuid.ts';
 import type { AuthResponse, Entered } from './sign-in-step.ts';
@@ -231,13 +231,13 @@ class RestAuth implements Auth {
   }
 
   async invitation(invitation: string): Promise<InvitePreview> {
-    const path = `/v1/invites/${encodeURIComponent(parseInviteCode(invitation))}`;
+    const path = `/v1/invites/${encodeURIComponent(toGroupCode(invitation))}`;
     const answer = (await this.#request('GET', path, {})) as Partial<InvitePreview>;
     return { name: '', memberCount: 0, ...answer };
   }
 
   async joinAsGuest({ invitation, displayName }: GuestEntry): Promise<User> {
-    const inviteCode = parseInviteCode(invitation);
+    const inviteCode = toGroupCode(invitation);
     const host = platformHost();
     // Reuse the request ID, so that a retry after a lost response returns the same guest.
     if (this.#guest?.inviteCode !== inviteCode)

@@ -1,7 +1,10 @@
 /** Logic that Parley's own web and mobile clients share. It can change in any release. */
 export { ATTACHMENTS_MAX, USERNAME_PATTERN as USERNAME } from '../../../core/portable/limits.ts';
+export * from './internal/account/check-invite.ts';
 export * from './internal/account/family-group.ts';
+export * from './internal/account/invitation-links.ts';
 export * from './internal/account/invitation-name.ts';
+export * from './internal/account/pending-join.ts';
 export * from './internal/account/revoke-sessions.ts';
 export * from './internal/account/server-invite.ts';
 export * from './internal/account/sign-in-result.ts';
@@ -71,5 +74,7 @@ export * from './internal/timeline/use-forward.ts';
 export * from './internal/timeline/use-message-timer.ts';
 export * from './internal/timeline/use-poll.ts';
 export * from './internal/timeline/use-shown-hit.ts';
+export { type ParsedInvitation, parseInvitation } from './protocol/invitation.ts';
+export { type InvitationParts, readInvitationUrl } from './protocol/invitation-url.ts';
 export { watchTopic } from './workspace/account-summary.ts';
 export * from './workspace/unread-replies.ts';

@@ -12,25 +12,18 @@ import {
 } from 'react';
 import { useChatLink, useIsConsole } from './admin/route.ts';
 import { getDeviceName } from './account/device-name.ts';
-import { describeApproval } from './account/form-validation.ts';
 import { AuthGate } from './account/auth-gate.tsx';
 import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
 import { isProviderRedirect } from './account/provider-return.ts';
 import type { AccountWarning } from './account/second-account.tsx';
-import { invitesOtherAccount, readInviteParam } from '@parley/sdk/internal';
+import { invitesOtherAccount } from '@parley/sdk/internal';
+import { readPageInvitation } from './account/join-link.ts';
 import { SignedIn } from './session/signed-in.tsx';
 import { useWorkspace } from './workspace/workspace.ts';
 import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
 import { clearLayout } from './layout/layout-cache.ts';
-import {
-  describeError,
-  describeReason,
-  getInvalidField,
-  getMetadata,
-  getReason,
-} from '@parley/react/internal/text/reason-text.ts';
-import { strings } from './i18n/strings.ts';
+import { describeError, describeReason } from '@parley/react/internal/text/reason-text.ts';
 
 /** The admin console is loaded lazily, because only operators use it. */
 const AdminConsole = lazy(async () => {
@@ -115,25 +108,20 @@ function useProviderRedirect(
   const isBack = authState.is === 'coming-back';
   useEffect(() => {
     if (!isBack) return;
-    const back = import('./account/provider.ts').then(({ completeSignIn }) => completeSignIn(auth));
+    let describe = describeError;
+    const back = import('./account/provider.ts').then((provider) => {
+      describe = provider.describeProviderError;
+      return provider.completeSignIn(auth);
+    });
     back.then(
       (result) => setAuthState({ is: 'in', ...result }),
       (error: unknown) => {
         const session = readSession();
         if (session !== undefined) setAuthState({ is: 'in', userId: session.userId });
-        else setAuthState({ is: 'out', notice: getErrorText(error) });
+        else setAuthState({ is: 'out', notice: describe(error) });
       },
     );
   }, [auth, isBack, setAuthState]);
-}
-
-function getErrorText(error: unknown): string {
-  const needsInvitation =
-    getReason(error) === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
-  if (needsInvitation) return strings.linkNeeded;
-  if ('imported' in getMetadata(error)) return strings.importUnlinked;
-  if (getInvalidField(error) === 'email') return strings.providerEmailNeeded;
-  return describeApproval(error) ?? describeError(error);
 }
 
 function getInitialAuthState(): AuthState {
@@ -142,7 +130,7 @@ function getInitialAuthState(): AuthState {
   if (session === undefined || location.pathname === '/setup')
     return { is: 'out', notice: undefined };
   const { userId } = session;
-  const isOther = invitesOtherAccount(readInviteParam(location.search), userId);
+  const isOther = invitesOtherAccount(readPageInvitation()?.inviteCode, userId);
   return { is: 'in', userId, warning: isOther ? 'other' : undefined };
 }
 

@@ -1,6 +1,6 @@
 /** Delivers invitations to whichever screens are shown, and holds the latest one while none are. */
+import { findInvitation, parseInvitation } from '@parley/sdk/internal';
 import { Linking } from 'react-native';
-import { parseLink } from './parse-link.ts';
 
 let listener: ((link: string) => void) | undefined;
 let waiting: string | undefined;
@@ -36,7 +36,7 @@ export function holdInvitation(link: string, isAccepted = false): void {
   accepted = isAccepted ? link : undefined;
 }
 
-/** A user who signed in or out for an invitation has already agreed to it. */
+/** A user who signed out for an invitation has already agreed to it. */
 export function takeAcceptance(link: string): boolean {
   const isAccepted = accepted === link;
   accepted = undefined;
@@ -49,8 +49,15 @@ export function setCurrentServer(url: string | undefined): void {
 
 /** Opens an invitation to a group on this server. Returns false for any other URL. */
 export function openInvitation(url: string): boolean {
-  const link = parseLink(url);
+  const link = parseInvitation(url, server);
   if (link?.groupCode === undefined || link.url !== server) return false;
   deliverInvitation(url);
   return true;
+}
+
+/** Returns true if a search field's text was an invitation, which must not be sent as a query. */
+export function divertInvitation(text: string): boolean {
+  const isInvitation = server !== undefined && findInvitation(text, server) !== undefined;
+  if (isInvitation) deliverInvitation(text);
+  return isInvitation;
 }

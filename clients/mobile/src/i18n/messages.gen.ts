@@ -505,6 +505,19 @@ export type Messages = {
   joinAsGuest: string;
   linkOrCode: string;
   haveInvitation: string;
+  invitation: string;
+  notAnInvitation: string;
+  alreadySignedIn: string;
+  endedInvitation: {
+    used: string;
+    expired: string;
+    invalid: string;
+  };
+  openLink: string;
+  invitationElsewhere: (host: string) => string;
+  groupLinkOnly: string;
+  linkUsedUp: string;
+  ownKeysPending: string;
   linkAllowsGuests: string;
   makeLink: string;
   linkFacts: (uses: number, usesMax: number) => string;
@@ -733,7 +746,6 @@ export type Messages = {
   sharedMedia: string;
   noMessagesFound: string;
   askOpenLink: string;
-  openLink: string;
   cancelEdit: string;
   alreadySending: string;
   editedMessageMissing: string;
@@ -745,11 +757,6 @@ export type Messages = {
   scannerView: string;
   scanInvitation: string;
   addressOrLink: string;
-  endedInvitation: {
-    used: string;
-    expired: string;
-    invalid: string;
-  };
   providerUnsupported: string;
   browserFailed: string;
   providerMismatch: (origin: string) => string;
@@ -771,9 +778,6 @@ export type Messages = {
   accountMissing: string;
   resetLinkSent: string;
   otherServer: (host: string) => string;
-  alreadySignedIn: string;
-  invitation: string;
-  notAnInvitation: string;
   invitationTo: (host: string) => string;
   signOutToAccept: string;
   invitationFailed: string;
@@ -796,6 +800,7 @@ export type Messages = {
   confirmWithPassword: string;
   differentAccount: string;
   addressHint: string;
+  addressForCode: string;
   badAddress: string;
   selfTestFailed: string;
   secureStorageFailed: string;

@@ -1,5 +1,12 @@
 /** Opens an invitation for a user who is signed in. */
-import { getInvitationName, getInvitedGroupId } from '@parley/sdk/internal';
+import { ClientError } from '@parley/sdk';
+import {
+  formatInvitation,
+  getInvitationName,
+  getInvitedGroupId,
+  hasAgreedToJoin,
+  parseInvitation,
+} from '@parley/sdk/internal';
 import { useClient, useConnection, useInfo, useMe } from '@parley/sdk/react';
 import { useCallback, useEffect, useState } from 'react';
 import { useServerInfo } from '../account/server-info.ts';
@@ -10,28 +17,36 @@ import { Hero } from '../account/hero.tsx';
 import { openChat, type ScreenProps, useRoutes } from '../routes.ts';
 import { SignOutSheet } from './sign-out-sheet.tsx';
 import { Button, Field } from '../ui/controls.tsx';
-import { useAction } from '../ui/errors.ts';
+import { describeError, useAction } from '../ui/errors.ts';
 import { EmptyState, ErrorText, Form, Header, Screen, Spinner } from '../ui/screen.tsx';
 import { useRequest } from '../ui/use-request.ts';
-import { holdInvitation, takeAcceptance } from '../account/incoming-links.ts';
-import { parseLink } from '../account/parse-link.ts';
+import { holdInvitation } from '../account/incoming-links.ts';
+import { clearPendingJoin, loadPendingJoin } from '../account/pending-join.ts';
 import { ScanButton } from './scan-button.tsx';
-
-const BARE_CODE = /^[\da-z]{39}$/i;
 
 export function InvitationScreen({ navigation, route }: ScreenProps<'invitation'>) {
   const { url } = useSession();
   const text = route.params?.link ?? '';
-  const link = parseLink(text);
-  const body = !link?.isInvitation ? (
-    <LinkForm key={text} rejected={text} onLink={(next) => navigation.setParams({ link: next })} />
-  ) : link.url !== url ? (
-    <SwitchAccount link={text} url={link.url} text={strings.otherServer(new URL(url).host)} />
-  ) : link.groupCode === undefined ? (
-    <SwitchAccount link={text} url={url} text={strings.alreadySignedIn} />
-  ) : (
-    <JoinGroup key={text} link={text} code={link.groupCode} />
-  );
+  const invitation = parseInvitation(text, url);
+  const link = formatInvitation(invitation ?? {});
+  const body =
+    invitation?.url === undefined ? (
+      <LinkForm
+        key={text}
+        rejected={text}
+        onLink={(next) => navigation.setParams({ link: next })}
+      />
+    ) : invitation.url !== url ? (
+      <SwitchAccount
+        link={link}
+        url={invitation.url}
+        text={strings.otherServer(new URL(url).host)}
+      />
+    ) : invitation.groupCode === undefined ? (
+      <SwitchAccount link={link} url={url} text={strings.alreadySignedIn} />
+    ) : (
+      <JoinGroup key={text} link={link} code={invitation.groupCode} />
+    );
   return (
     <Screen>
       <Header title={strings.invitation} onBack={() => navigation.goBack()} />
@@ -45,8 +60,7 @@ function LinkForm({ rejected, onLink }: { rejected: string; onLink: (link: strin
   const [text, setText] = useState(rejected);
   const [isRejected, setRejected] = useState(rejected !== '');
   const open = (input: string): void => {
-    const link = BARE_CODE.test(input.trim()) ? `${url}/join/${input.trim()}` : input;
-    if (parseLink(link)?.isInvitation) onLink(link);
+    if (parseInvitation(input, url)) onLink(input);
     else setRejected(true);
   };
   return (
@@ -88,27 +102,32 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
   const navigation = useRoutes();
   const server = useServerInfo();
   const hasChats = useHasEncryptedChats();
-  const isGuest = useMe().kind === 'guest';
+  const me = useMe();
+  const isGuest = me.kind === 'guest';
   const isLive = useConnection().phase === 'live';
-  const [isAccepted, setAccepted] = useState(false);
-  const { run, isBusy, error } = useAction();
+  const pending = useRequest(useCallback(() => loadPendingJoin(url), [url]));
+  const isPending = pending.value?.code === code;
+  const isAccepted = hasAgreedToJoin(pending.value, code, me.username);
+  const { run, isBusy, error } = useAction(describeJoinError);
   const preview = useRequest(useCallback(() => auth.invitation(code), [auth, code]));
   const id = getInvitedGroupId(code);
-  // `conversation` throws for a malformed ID, and accepts an empty one.
-  const { kind, role } = useInfo(client.conversation(preview.value ? id : ''));
+  const { kind, role } = useInfo(client.conversation(id));
   const isMember = kind === 'group' && role !== undefined;
   // The membership can arrive before the response to the join, and the user may have left by then.
   const open = (): void => {
     if (navigation.isFocused()) openChat(navigation, { conversationId: id });
   };
   const join = (): void => run(() => client.join(code).then(open));
+  // Leaving the screen, for the group or for the list, ends the pending join. Closing the app does not.
+  useEffect(
+    () => (isPending ? navigation.addListener('beforeRemove', clearPendingJoin) : undefined),
+    [isPending],
+  );
   useEffect(() => {
-    if (takeAcceptance(link)) setAccepted(true);
-  }, [link]);
-  useEffect(() => {
+    if (!pending.isCurrent) return;
     if (isMember) open();
     else if (isAccepted && isLive && !isGuest && preview.value) join();
-  }, [isMember, isAccepted, isLive, preview.value]);
+  }, [pending.isCurrent, isMember, isAccepted, isLive, preview.value]);
 
   if (preview.errorText !== undefined)
     return (
@@ -133,4 +152,10 @@ function JoinGroup({ link, code }: { link: string; code: string }) {
       <Button label={strings.join} kind="primary" isBusy={isBusy} onPress={join} />
     </Form>
   );
+}
+
+/** The account that lacks keys is the user's own. */
+function describeJoinError(error: unknown): string {
+  const lacksKeys = error instanceof ClientError && error.reason === 'KEYS_EXHAUSTED';
+  return lacksKeys ? strings.ownKeysPending : describeError(error);
 }

@@ -22,6 +22,7 @@ interface SignInFormProps extends Destination {
   readonly emailCheck: ReturnType<typeof getEmailCheck>;
   readonly action: Action<string>;
   readonly setValues: (change: (now: Values) => Values) => void;
+  readonly onEdit: (before: string, text: string) => void;
   readonly show: (mode: Mode) => void;
   readonly submit: () => void;
   readonly openProvider: () => void;
@@ -104,7 +105,11 @@ function Fields(props: SignInFormProps) {
     <Field
       label={label}
       value={values[key]}
-      onChangeText={(text) => setValues((now) => changeValue(now, key, text))}
+      onChangeText={(text) => {
+        setValues((now) => changeValue(now, key, text));
+        // The name field shortens its text, which would damage a link.
+        if (key !== 'password' && key !== 'displayName') props.onEdit(values[key], text);
+      }}
       {...more}
     />
   );

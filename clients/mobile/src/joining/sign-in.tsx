@@ -1,11 +1,16 @@
 /** Signs in to one server: with an account, with a new account, by single sign-on or as a guest. */
+import { ClientError } from '@parley/sdk';
 import { type Entered, signInWays } from '@parley/sdk/auth';
 import {
+  checkInvite,
   EMAIL,
-  extractInviteCode,
+  findFormLink,
+  findPastedLink,
+  formatInvitation,
   getEmailCheck,
   handleSignIn,
   invitesOtherAccount,
+  parseInvitation,
   type SignInStep,
   USERNAME,
 } from '@parley/sdk/internal';
@@ -15,6 +20,7 @@ import { Button } from '../ui/controls.tsx';
 import { useAction } from '../ui/errors.ts';
 import { showToast } from '../ui/toast.tsx';
 import { holdInvitation, listenForInvitations } from '../account/incoming-links.ts';
+import { savePendingJoin } from '../account/pending-join.ts';
 import { CodeStep, ForgotPassword, RecoveryCodes } from './next-steps.tsx';
 import type { Destination } from './open-server.ts';
 import { signInWithProvider } from './provider.ts';
@@ -28,7 +34,14 @@ type Next =
   | { readonly wants: 'recovery-codes'; readonly user: Entered; readonly codes: readonly string[] }
   | { readonly wants: 'own-email'; readonly ticket: string; readonly email: string };
 
-export function SignIn(props: Destination & { onBack: () => void; onDone: () => void }) {
+interface SignInProps extends Destination {
+  /** Opens an invitation that the user has entered in the form. */
+  readonly onLink: (link: string) => void;
+  readonly onBack: () => void;
+  readonly onDone: () => void;
+}
+
+export function SignIn(props: SignInProps) {
   const { server, auth, link, group } = props;
   const { url, policy } = server;
   const [mode, setMode] = useState(getInitialMode(props));
@@ -44,15 +57,20 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
   // This address is verified after the account exists, so that a lost email cannot prevent the sign-up.
   const optionalEmail = useRef('');
   const isImported = link.username !== undefined && link.inviteCode !== undefined;
-  const inviteCode = extractInviteCode(values.inviteCode);
+  const entered = parseInvitation(values.inviteCode, url);
+  const { inviteCode = '', groupCode = group?.code } = entered?.url === url ? entered : {};
   const emailCheck = isImported ? undefined : getEmailCheck(policy, inviteCode !== '', link.email);
   useLeaveForLink(next, action.isBusy, props.onBack);
 
+  const rememberGroup = async (username: string | undefined): Promise<void> => {
+    if (groupCode) await savePendingJoin({ url, code: groupCode, username });
+  };
   const finish = (): void => {
-    if (group) holdInvitation(`${url}/join/${group.code}`, true);
+    if (groupCode) holdInvitation(formatInvitation({ url, groupCode }));
     props.onDone();
   };
   const enter = async ({ recoveryCodes: codes, ...user }: Entered): Promise<void> => {
+    await rememberGroup(user.username);
     if (codes !== undefined) return setNext({ wants: 'recovery-codes', user, codes });
     if (invitesOtherAccount(link.inviteCode, user.userId)) showToast(strings.otherAccount);
     const email = optionalEmail.current;
@@ -78,6 +96,8 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
       if (username === '' || password === '') throw new Error(strings.credentialsMissing);
       return auth.logIn({ username, password });
     }
+    if (inviteCode === '' && values.inviteCode.trim() !== '')
+      throw new Error(entered?.groupCode ? strings.groupLinkOnly : strings.notAnInvitation);
     if (!USERNAME.test(username)) throw new Error(strings.badUsername);
     if (email !== '' && !EMAIL.test(email)) throw new Error(strings.badEmail);
     if (password === '') throw new Error(strings.reasons['WEAK_PASSWORD']);
@@ -90,11 +110,20 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
       ...(emailCheck && email && { email, language }),
     });
   };
-  const start = (signIn: () => Promise<Entered | undefined>): void =>
-    action.run(() => {
+  const start = (username: string | undefined, signIn: () => Promise<Entered | undefined>): void =>
+    action.run(async () => {
+      const other = findFormLink((field) => values[field], link);
+      if (other) return props.onLink(other);
       optionalEmail.current = '';
-      return proceed(signIn());
+      await rememberGroup(username);
+      await proceed(signIn()).catch((error: unknown) => explainRejection(error, url, inviteCode));
     });
+  const onEdit = (before: string, text: string): void => {
+    // A link that is being typed is not complete yet, and opening a link would discard the password.
+    const isPaste = text.length > before.length + 1 && values.password === '' && !action.isBusy;
+    const pasted = isPaste && findPastedLink(text, link);
+    if (pasted) props.onLink(pasted);
+  };
   const show = (other: Mode): void => {
     action.setError(undefined);
     setNext(undefined);
@@ -114,12 +143,19 @@ export function SignIn(props: Destination & { onBack: () => void; onDone: () => 
   return (
     <SignInForm
       {...props}
-      {...{ mode, values, inviteCode, isImported, emailCheck, action, setValues, show }}
-      submit={() => start(authenticate)}
-      openProvider={() => start(() => signInWithProvider(auth, url, inviteCode))}
+      {...{ mode, values, inviteCode, isImported, emailCheck, action, setValues, onEdit, show }}
+      submit={() => start(values.username.trim().toLowerCase(), authenticate)}
+      openProvider={() => start(undefined, () => signInWithProvider(auth, url, inviteCode))}
       onForgot={() => setNext({ wants: 'reset' })}
     />
   );
+}
+
+/** A rejected sign-up does not say why its invitation has ended. */
+async function explainRejection(error: unknown, url: string, inviteCode: string): Promise<never> {
+  const isAboutCode = error instanceof ClientError && error.metadata['field'] === 'inviteCode';
+  const ended = isAboutCode && inviteCode !== '' && (await checkInvite(url, inviteCode, undefined));
+  throw ended ? new Error(strings.endedInvitation[ended]) : error;
 }
 
 /** A link returns to the first screen, unless a sign-in is in progress. In that case, the link waits. */

@@ -5,6 +5,7 @@ import { useConnection, useMe } from '@parley/sdk/react';
 import { useState } from 'react';
 import { FlatList } from 'react-native';
 import { AccountNotice } from '../encryption/notices.tsx';
+import { divertInvitation } from '../account/incoming-links.ts';
 import { strings } from '../i18n/strings.ts';
 import { SearchField } from '../ui/search-field.tsx';
 import type { ScreenProps } from '../routes.ts';
@@ -83,7 +84,12 @@ export function ListScreen({ navigation }: ScreenProps<'list'>) {
         ListHeaderComponent={
           <>
             <AccountNotice />
-            <SearchField label={strings.find} value={text} onChange={setText} />
+            <SearchField
+              label={strings.find}
+              value={text}
+              divert={divertInvitation}
+              onChange={setText}
+            />
             {!isSearching && (
               <Chips label={strings.filter} choices={FILTERS} value={filter} onChange={setFilter} />
             )}

@@ -4,6 +4,7 @@ import { useMe } from '@parley/sdk/react';
 import { useState } from 'react';
 import { View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
+import { divertInvitation } from '../account/incoming-links.ts';
 import { strings } from '../i18n/strings.ts';
 import { openChat, type ScreenProps } from '../routes.ts';
 import { IconButton } from '../ui/controls.tsx';
@@ -32,7 +33,12 @@ export function NewMessageScreen({ navigation }: ScreenProps<'newMessage'>) {
   return (
     <Screen>
       <Header title={strings.newMessage} onBack={navigation.goBack} />
-      <SearchField label={strings.nameOrUsername} value={text} onChange={setText} />
+      <SearchField
+        label={strings.nameOrUsername}
+        value={text}
+        divert={divertInvitation}
+        onChange={setText}
+      />
       <UserList
         text={text}
         header={<View>{shortcuts}</View>}

@@ -17,6 +17,7 @@ export function describeReason(reason: Reason, detail: string = reason): string 
 export function describeError(error: unknown): string {
   const cause = error instanceof ClientError && error.metadata['cause'];
   if (cause === 'crypto_self_test') return strings.selfTestFailed;
+  if (cause === 'used') return strings.linkUsedUp;
   if (cause === 'secure_storage') return strings.secureStorageFailed;
   if (cause === 'not_loaded') return strings.messageNotLoaded;
   if (error instanceof ClientError) return describeReason(error.reason, error.message);

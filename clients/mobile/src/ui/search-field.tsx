@@ -3,14 +3,24 @@ import { strings } from '../i18n/strings.ts';
 import { IconButton } from './controls.tsx';
 import { useColors } from './theme.ts';
 
+const TEXT_MAX = 100;
+
 interface SearchFieldProps {
   readonly label: string;
   readonly autoFocus?: boolean;
   readonly value: string;
+  /** Sees the text before it is shortened, and returns true to keep it out of the field. */
+  readonly divert?: (text: string) => boolean;
   readonly onChange: (text: string) => void;
 }
 
-export function SearchField({ label, value, autoFocus = false, onChange }: SearchFieldProps) {
+export function SearchField({
+  label,
+  value,
+  autoFocus = false,
+  divert,
+  onChange,
+}: SearchFieldProps) {
   const { text, muted, field } = useColors();
   return (
     <View style={styles.box}>
@@ -22,9 +32,10 @@ export function SearchField({ label, value, autoFocus = false, onChange }: Searc
         autoCorrect={false}
         autoFocus={autoFocus}
         enterKeyHint="search"
-        maxLength={100}
         value={value}
-        onChangeText={onChange}
+        onChangeText={(next) => {
+          if (!divert?.(next)) onChange(next.slice(0, TEXT_MAX));
+        }}
         style={[styles.field, { color: text, backgroundColor: field }]}
       />
       {value !== '' && (

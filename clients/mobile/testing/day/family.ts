@@ -62,5 +62,90 @@ step('signs up with that link, and writes while the admin is offline', async () 
   expect(await ben.call('GET /v1/conversations')).toMatchObject({
     conversations: [{ encryption: 'mls', memberCount: 2 }],
   });
+});
+
+async function enterAddress(text = server.url): Promise<void> {
+  phone = day.createPhone();
+  await phone.launch();
+  await type('Server address or invite link', text);
+  await tap('Continue');
+}
+
+async function signUp(name: string): Promise<void> {
+  await type('Your name', name);
+  await type('Password', web.PASSWORD);
+  await tap('Create account');
+}
+
+const getCode = (): string => new URL(link).searchParams.get('invite') ?? '';
+
+step('joins the group from a link that is pasted at sign-up', async () => {
+  await enterAddress();
+  await tap('Create an account');
+  await type('Invitation code', `Join us: <${link}>.`);
+  await see(/^You’ve been invited to join a group/);
+  await signUp('Cy Ruiz');
+  await see('Message');
+});
+
+step('joins the group from a code that is entered last at sign-up', async () => {
+  await enterAddress();
+  await tap('Create an account');
+  await type('Your name', 'Di Ruiz');
+  await type('Password', web.PASSWORD);
+  await type('Invitation code', 'aaaaaaaaaaaaaaaa');
+  await tap('Create account');
+  await see(/^This invitation is no longer valid/);
+  await type('Invitation code', getCode());
+  await tap('Create account');
+  await see('Message');
+});
+
+step('joins the group from a code on the first screen, also after a restart', async () => {
+  await enterAddress(getCode());
+  await see(/^Now enter the address/);
+  await type('Server address or invite link', server.url);
+  await tap('Continue');
+  await see(/^You’ve been invited to join a group/);
+  // The first attempt does not sign in, as when a sign-up waits for approval.
+  await type('Your name', 'Ed Ruiz');
+  await type('Password', 'short');
+  await tap('Create account');
+  await see(/^Choose a stronger password/);
+  await server.run('settings', 'set', 'PARLEY_SIGNUP=open');
+  const ed = await server.signUp('Ed Ruiz');
+  await phone.restart();
+  await tap('Continue');
+  await type('Username or email address', ed.username);
+  await type('Password', web.PASSWORD);
+  await tap({ role: 'button', name: 'Sign in' });
+  await see('Message');
+});
+
+step('does not submit another server’s invitation', async () => {
+  await enterAddress();
+  const other = link.replace(server.url, 'https://other.invalid');
+  await type('Password', web.PASSWORD);
+  await type('Username or email address', other);
+  await tap({ role: 'button', name: 'Sign in' });
+  await see('This invitation is for another server, other.invalid.');
+  expect(await readField('Server address or invite link')).toBe(other);
+});
+
+step('accepts an invitation in Join with a link, search and New message', async () => {
+  phone = day.createPhone();
+  await phone.launch({ as: await server.signUp('Flo Ruiz') });
+  await type('Search', `Ana invited you to ${FAMILY}: ${link}`);
+  await see({ role: 'button', name: 'Join' });
+  await back();
+  await tap('New message');
+  await type('Name or username', link.replace(server.url, 'other.invalid'));
+  await see('Invitation to other.invalid');
+  await back();
+  await tap('Join with a link');
+  await type('Link or code', getCode());
+  await tap('Continue');
+  await tap('Join');
+  await see('Message');
   await day.resume();
 });

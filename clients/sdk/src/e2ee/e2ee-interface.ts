@@ -190,6 +190,8 @@ export interface EncryptionPort extends ContentPort {
   ): Promise<readonly (Body | undefined)[]>;
   /** Whether this device is known to lack the account's keys. */
   isLocked?(): boolean;
+  /** Whether this device is still loading or publishing the account's keys. */
+  isStarting?(): boolean;
   /**
    * Returns the messages that this device will never decrypt, although it has the account's current keys. Omits those
    * that it cannot check. Without this method, an undecrypted message blocks the read marker.

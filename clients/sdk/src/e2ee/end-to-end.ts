@@ -217,6 +217,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     return bodies;
   }
 
+  isStarting(): boolean {
+    return this.#state.get().phase === 'starting';
+  }
+
   isLocked(): boolean {
     return this.#state.get().phase === 'locked';
   }

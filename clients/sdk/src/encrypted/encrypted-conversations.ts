@@ -337,7 +337,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
         return unlessEncrypted(search(true), search(false));
       }
       case 'Conversations.AcceptInvite':
-        return retryUntilKeys(client, () => call(request));
+        return retryUntilKeys(client, this.#port, () => call(request));
       case 'Conversations.Update':
         if (conversationId.startsWith('direct:'))
           return this.#prepareDirect(conversationId).then(() => call(request));

@@ -25,6 +25,8 @@ export interface UpdateRequest {
 const IDS_MAX = 200;
 /** A new account creates its first keys shortly after its first connection. */
 const TRIES_MAX = 8;
+/** That can take much longer on a slow phone or network. */
+const STARTING_TRIES_MAX = 30;
 const PAUSE_MS = 1_000;
 
 /** Sends the update to the members. */
@@ -118,13 +120,15 @@ export async function withoutKeys(
 /** Retries the join, because a user who follows a link right after signing up may not have keys yet. */
 export async function retryUntilKeys<T>(
   { host }: { readonly host: HostPort },
+  keys: { isStarting?(): boolean } | undefined,
   join: () => Promise<T>,
 ): Promise<T> {
   for (let tries = 1; ; tries++) {
+    const triesMax = keys?.isStarting?.() ? STARTING_TRIES_MAX : TRIES_MAX;
     try {
       return await join();
     } catch (error) {
-      if (getReason(error) !== 'KEYS_EXHAUSTED' || tries === TRIES_MAX) throw error;
+      if (getReason(error) !== 'KEYS_EXHAUSTED' || tries >= triesMax) throw error;
     }
     await new Promise<void>((resolve) => void host.after(PAUSE_MS, resolve));
   }

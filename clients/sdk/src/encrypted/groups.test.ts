@@ -208,6 +208,31 @@ describe('encrypted groups', () => {
     assert.deepEqual([failed, canSend], ['KEYS_EXHAUSTED', false]);
   });
 
+  it('are joined by link although the new account’s keys take long to publish', async () => {
+    const fixture = new GroupFixture();
+    const group = fixture.server.group(BO, '00000000-0000-4000-8000-000000000001', {
+      name: 'Crew',
+      members: [],
+    });
+    let hasKeys = false;
+    const e2ee = new FakeEncryption();
+    const connect = e2ee.connect.bind(e2ee);
+    e2ee.connect = (client) => Object.assign(connect(client), { isStarting: () => !hasKeys });
+    const ana = await fixture.startDevice(ANA, { e2ee });
+    fixture.server.onRequest = (frame, connection) => {
+      if (frame.call?.method !== 'Conversations.AcceptInvite')
+        return fixture.keys.handleRequest(frame, connection);
+      if (!hasKeys) return { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: ANA } } };
+      fixture.join(group, ANA);
+      return { result: group.getResource(ANA) };
+    };
+    const joining = ana.client.join('abc').then(({ id }) => id, String);
+    await fixture.advance(20_000);
+    hasKeys = true;
+    await fixture.advance(2_000);
+    assert.equal(await joining, group.id);
+  });
+
   it('are created once the last member has keys, and then send their messages', async () => {
     const fixture = new GroupFixture();
     const ana = await fixture.encrypted(ANA);

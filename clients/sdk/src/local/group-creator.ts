@@ -9,7 +9,7 @@ import { shouldRetryLater, toRejection } from '../protocol/errors.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { HostPort } from '../host.ts';
 import { groupConversationId } from '../protocol/ids.ts';
-import { parseInviteCode } from '../protocol/invite-code.ts';
+import { toGroupCode } from '../protocol/invitation-url.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import { toSingleLine } from '../../../../core/portable/text/text-cleanup.ts';
 import type { LocalGroup, LocalState } from './local-state.ts';
@@ -69,7 +69,7 @@ export class GroupCreator {
     const onResponse = this.#hooks.expectResource();
     const resource = await this.#hooks.client.callWhenReady<ConversationResource>(
       'Conversations.AcceptInvite',
-      { code: parseInviteCode(invitation) },
+      { code: toGroupCode(invitation) },
     );
     onResponse(resource);
     return resource.conversationId;

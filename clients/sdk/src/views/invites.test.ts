@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { parseInviteCode } from '../protocol/invite-code.ts';
+import { toGroupCode } from '../protocol/invitation-url.ts';
 import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('invitations', () => {
@@ -60,7 +60,7 @@ describe('invitations', () => {
 
   it('are identified by their link or their code', () => {
     for (const text of ['abc', ' abc ', 'https://x/join/abc', 'https://x/join/abc?from=mail#top'])
-      assert.equal(parseInviteCode(text), 'abc');
+      assert.equal(toGroupCode(text), 'abc');
   });
 });
 

@@ -1,18 +1,11 @@
 /** Everything shown before sign-in: the form, an invitation, and additional sign-in steps. */
 import type { User } from '@parley/sdk';
 import type { Auth, SignUp } from '@parley/sdk/auth';
-import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
+import { lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import type { SignInValues } from './form-validation.ts';
-import {
-  parseJoinCode,
-  handleSignIn,
-  type SignInStep,
-  hasSignupParam,
-  readInviteParam,
-  readUsernameParam,
-} from '@parley/sdk/internal';
-import { leaveJoinPage } from './join-link.ts';
+import { handleSignIn, type SignInStep } from '@parley/sdk/internal';
+import { leaveJoinPage, readPageInvitation, savePendingJoin } from './join-link.ts';
 import { saveUsername, readUsername } from './session-store.ts';
 import { leaveResetPage, parseResetTicket } from './reset-link.ts';
 import { SignIn, type SignInProps } from './sign-in.tsx';
@@ -20,6 +13,9 @@ import { useSignupPolicy } from './use-signup-policy.ts';
 
 const InvitePage = lazy(async () => ({ default: (await import('./invite-page.tsx')).InvitePage }));
 const LinkCheck = lazy(async () => ({ default: (await import('./link-check.tsx')).LinkCheck }));
+const OtherServer = lazy(async () => ({
+  default: (await import('./other-server.tsx')).OtherServer,
+}));
 const SetupPage = lazy(async () => ({ default: (await import('./setup-page.tsx')).SetupPage }));
 const NextStep = lazy(async () => ({ default: (await import('./next-step.tsx')).NextStep }));
 const VerifyEmail = lazy(async () => ({
@@ -42,17 +38,25 @@ interface AuthGateProps {
 type Screen =
   | { readonly is: 'form' | 'forgotten' | 'setup' | 'link' }
   | { readonly is: 'invited'; readonly code: string }
+  | { readonly is: 'other-server'; readonly link: string }
   | { readonly is: 'step'; readonly step: SignInStep }
   | { readonly is: 'email'; readonly user: User; readonly email: string; readonly password: string }
   | { readonly is: 'new-password'; readonly ticket: string };
 
 export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode {
   const terms = useSignupPolicy();
+  const invitation = readPageInvitation();
   const [screen, setScreen] = useState<Screen>(
-    readInviteParam(location.search) ? { is: 'link' } : getInitialScreen,
+    invitation?.inviteCode ? { is: 'link' } : getInitialScreen,
   );
   // The form's values outlast a 2FA step.
   const submitted = useRef<SignInValues>(undefined);
+  const openLink = (link: string): void =>
+    link.startsWith(`${location.origin}/`)
+      ? location.assign(link)
+      : setScreen({ is: 'other-server', link });
+  // A later step can show recovery codes, which a new page would discard.
+  usePastedInvitation(['form', 'invited', 'link'].includes(screen.is) ? openLink : undefined);
   if (terms === undefined) return <Splash />;
   const onBack = (): void => {
     leaveResetPage();
@@ -60,6 +64,7 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
   };
   const enter = (user: User): void => {
     leaveResetPage();
+    savePendingJoin(user.username, submitted.current?.groupCode);
     clearUsedInvitation();
     if (user.username !== undefined) saveUsername(user.username);
     const { optionalEmail: email, username, password = '' } = submitted.current ?? {};
@@ -70,20 +75,22 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
     leaveResetPage();
     setScreen({ is: 'step', step });
   };
-  const isInvited = screen.is === 'invited' || hasSignupParam(location.search);
   const form: SignInProps = {
     auth,
     notice,
     terms,
-    username: readUsernameParam(location.search) ?? readUsername(),
-    invite: readInviteParam(location.search),
-    isAwaited: readUsernameParam(location.search) !== undefined,
+    username: invitation?.username ?? readUsername(),
+    invite: invitation?.inviteCode,
+    email: invitation?.email,
+    isAwaited: invitation?.username !== undefined,
     // A remembered username means that this browser's user already has an account.
-    prefersSignUp: isInvited && readUsername() === undefined,
+    prefersSignUp: invitation !== undefined && readUsername() === undefined,
     onSignedIn: enter,
+    openLink,
     forgotten: () => setScreen({ is: 'forgotten' }),
     onSubmit: (entry) => {
       submitted.current = entry;
+      savePendingJoin(entry.username, entry.groupCode);
       return handleSignIn(authenticate(auth, entry), enter, (step) => {
         // An applicant returns to the sign-in form, even on a page that would otherwise offer sign-up.
         if (terms.check === 'approval') saveUsername(entry.username);
@@ -107,6 +114,7 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
         />
       )}
       {screen.is === 'link' && <LinkCheck terms={terms} onDone={onBack} />}
+      {screen.is === 'other-server' && <OtherServer link={screen.link} onBack={onBack} />}
       {screen.is === 'setup' && <SetupPage offersEmail={terms.emails} onSubmit={form.onSubmit} />}
       {screen.is === 'email' && (
         <VerifyEmail {...screen} auth={auth} onDone={() => onSignedIn(screen.user)} />
@@ -127,11 +135,29 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
   );
 }
 
+function usePastedInvitation(open: ((link: string) => void) | undefined): void {
+  useEffect(() => {
+    const onPaste = (e: ClipboardEvent): void => {
+      const text = e.clipboardData?.getData('text') ?? '';
+      import('./entered-invitation.ts').then(
+        ({ readPastedLink }) => {
+          const link = readPastedLink(text);
+          if (link) open?.(link);
+        },
+        // Submitting the form reports the failure.
+        () => undefined,
+      );
+    };
+    addEventListener('paste', onPaste);
+    return () => removeEventListener('paste', onPaste);
+  }, [open]);
+}
+
 function getInitialScreen(): Screen {
   if (location.pathname === '/setup') return { is: 'setup' };
   const ticket = parseResetTicket(location);
   if (ticket !== undefined) return { is: 'new-password', ticket };
-  const code = parseJoinCode(location.pathname);
+  const code = readPageInvitation()?.groupCode;
   return code === undefined ? { is: 'form' } : { is: 'invited', code };
 }
 
@@ -144,8 +170,7 @@ function authenticate(auth: Auth, entry: SignInValues): Promise<User> {
 
 /** Removes a used invitation from the URL and the browser history. */
 function clearUsedInvitation(): void {
-  if (readInviteParam(location.search) !== undefined || hasSignupParam(location.search))
-    history.replaceState(null, '', location.pathname + location.hash);
+  if (readPageInvitation()) history.replaceState(null, '', location.pathname + location.hash);
 }
 
 function toSignUp({ username, password, displayName, inviteCode, email }: SignInValues): SignUp {

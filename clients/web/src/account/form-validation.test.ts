@@ -2,12 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ClientError } from '@parley/sdk';
 import { type SignInValues, validateForm, toFormError } from './form-validation.ts';
-import {
-  extractInviteCode,
-  readInviteParam,
-  parsePolicy,
-  readUsernameParam,
-} from '@parley/sdk/internal';
+import { parsePolicy } from '@parley/sdk/internal';
 import { compileCatalog } from '@parley/sdk/portable/i18n/catalog';
 import { setLanguage } from '@parley/react/internal/i18n/strings.ts';
 import { readMessages } from '../../../i18n/read-messages.ts';
@@ -48,11 +43,6 @@ describe('signing up by invitation', () => {
     assert.equal(validateForm(ENTRY), undefined);
   });
 
-  it('reads the username of a pre-created account from the link', () => {
-    const search = '?invite=abc&username=ana.maria';
-    assert.deepEqual([readInviteParam(search), readUsernameParam(search)], ['abc', 'ana.maria']);
-  });
-
   it('treats a server that reports no sign-up mode as open', () => {
     const open = {
       ...{ mode: 'open', isFirst: false, hasGuests: true, passwords: true },
@@ -83,15 +73,6 @@ describe('signing up by invitation', () => {
       toFormError(new ClientError('ORIGIN_DENIED', ''), ENTRY).text,
       /PARLEY_PUBLIC_URL/,
     );
-  });
-
-  it('accepts the code from the page URL or from a pasted URL', () => {
-    assert.equal(readInviteParam('?invite=a-b_c'), 'a-b_c');
-    for (const search of ['', '?invite=', '?invite=%20', '?x=1'])
-      assert.equal(readInviteParam(search), undefined);
-    assert.equal(extractInviteCode(' a-b_c\n'), 'a-b_c');
-    assert.equal(extractInviteCode('https://chat.example/?invite=a-b_c#/'), 'a-b_c');
-    assert.equal(extractInviteCode('https://chat.example/'), 'https://chat.example/');
   });
 
   it('shows the error for a common password next to the password field', () => {

@@ -20,6 +20,8 @@ export interface SignInValues {
   readonly displayName: string;
   /** Undefined if the form does not have this field. */
   readonly inviteCode?: string | undefined;
+  /** The group of the invitation in the code field. */
+  readonly groupCode?: string | undefined;
   readonly email?: string | undefined;
   /** An address that is verified after the account exists, so that a lost email cannot prevent the sign-up. */
   readonly optionalEmail?: string | undefined;

@@ -1,6 +1,6 @@
 /** The group invite page for signed-out users. They can join with an account or, if the link allows it, as a guest. */
 import type { InvitePreview, User } from '@parley/sdk';
-import { type ReactNode, useEffect, useId, useState } from 'react';
+import { type ReactNode, useId, useState } from 'react';
 import { PROFILE_TEXT_MAX } from '@parley/sdk/portable/limits';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
@@ -11,7 +11,6 @@ import { getReason, describeReason } from '@parley/react/internal/text/reason-te
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { strings } from '../i18n/strings.ts';
 import { InsecurePageNote } from './https-note.tsx';
-import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
 import { useInvitation } from './use-invitation.ts';
 import { LegalLinks } from '../workspace/legal-links.tsx';
@@ -32,9 +31,6 @@ export function InvitePage(props: InvitePageProps): ReactNode {
   const { preview, error } = useInvitation(form.auth, code);
   const { isTeam = false, name, logoUrl } = useWorkspace();
   const [isGuest, setGuest] = useState(false);
-  useEffect(() => {
-    if (preview !== undefined) savePendingJoin(code);
-  }, [preview, code]);
   if (error !== undefined)
     return (
       <Card>

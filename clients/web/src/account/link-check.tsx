@@ -3,11 +3,12 @@ import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AuthForm } from './auth-form.tsx';
+import { readPageInvitation } from './join-link.ts';
 import {
   checkInvite,
   type EndedInvite,
-  readInviteParam,
-  readUsernameParam,
+  formatInvitation,
+  parseInvitation,
   type SignupPolicy,
 } from '@parley/sdk/internal';
 
@@ -21,9 +22,13 @@ export function LinkCheck({
   const [state, setState] = useState<EndedInvite>();
   const showForm = useEffectEvent(onDone);
   useEffect(() => {
-    const { origin, search } = location;
-    void checkInvite(origin, readInviteParam(search) ?? '', readUsernameParam(search)).then(
-      (ended) => (ended === undefined ? showForm() : setState(ended)),
+    // A mail program can add punctuation to the link.
+    const invitation = parseInvitation(`${location.origin}${location.pathname}${location.search}#`);
+    if (invitation?.url === location.origin)
+      history.replaceState(null, '', formatInvitation(invitation) + location.hash);
+    const { inviteCode = '', username } = readPageInvitation() ?? {};
+    void checkInvite(location.origin, inviteCode, username).then((ended) =>
+      ended === undefined ? showForm() : setState(ended),
     );
   }, []);
   if (state === undefined) return <Splash />;
@@ -32,7 +37,7 @@ export function LinkCheck({
     onDone();
   };
   // An imported user must not be led to a second account.
-  const canSignUp = terms.mode === 'open' && readUsernameParam(location.search) === undefined;
+  const canSignUp = terms.mode === 'open' && readPageInvitation()?.username === undefined;
   return (
     <AuthForm
       title={strings.endedInvite[state]}

@@ -1,17 +1,8 @@
-/**
- * Remembers the group that the sign-up form showed, so that the user joins it without a second prompt. Session storage
- * survives the redirect to an SSO provider.
- */
-import { tabPreferences } from '@parley/react/internal/ui/preferences.ts';
+/** Reads the group that the user signed in for. The sign-in page only writes it. */
+import { parsePendingJoin, type PendingJoin } from '@parley/sdk/internal';
+import { preferences } from '@parley/react/internal/ui/preferences.ts';
+import { PENDING_JOIN_KEY } from './join-link.ts';
 
-const KEY = 'parley.pending-join';
-
-export function savePendingJoin(code: string): void {
-  tabPreferences.set(KEY, code);
-}
-
-export function takePendingJoin(): string | undefined {
-  const code = tabPreferences.get(KEY);
-  tabPreferences.set(KEY, null);
-  return code ?? undefined;
+export function readPendingJoin(): PendingJoin | undefined {
+  return parsePendingJoin(preferences.get(PENDING_JOIN_KEY), location.origin);
 }

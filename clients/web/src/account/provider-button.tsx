@@ -5,6 +5,8 @@ import { describeError, getReason } from '@parley/react/internal/text/reason-tex
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 import { ErrorMessage } from '@parley/react/internal/ui/error-message.tsx';
 import { strings } from '../i18n/strings.ts';
+import { readFormInvitation } from './entered-invitation.ts';
+import { savePendingJoin } from './join-link.ts';
 import { redirectToProvider } from './provider.ts';
 
 interface ProviderButtonProps {
@@ -12,6 +14,8 @@ interface ProviderButtonProps {
   /** Empty if the operator has not configured a name for the provider. */
   readonly name: string;
   readonly invite: string | undefined;
+  /** Opens an invitation that the button's form holds and cannot submit. */
+  readonly openLink?: (link: string) => void;
   /** True if this is the only sign-in method. */
   readonly isAlone: boolean;
   /** The path that opens after the sign-in. The default is the current page. */
@@ -22,14 +26,18 @@ export function ProviderButton({
   auth,
   name,
   invite,
+  openLink,
   isAlone,
   returnTo,
 }: ProviderButtonProps): ReactNode {
   const { run, isBusy, error } = useAction((thrown) =>
     getReason(thrown) === 'BACKEND_UNAVAILABLE' ? strings.providerAway : describeError(thrown),
   );
-  const go = async (): Promise<void> => {
-    await redirectToProvider(auth, invite, { returnTo });
+  const go = async (form: HTMLFormElement | null): Promise<void> => {
+    const { link, inviteCode = invite, groupCode } = form ? readFormInvitation(form) : {};
+    if (link && openLink) return openLink(link);
+    savePendingJoin(undefined, groupCode);
+    await redirectToProvider(auth, inviteCode, { returnTo });
     // The button stays busy while the provider's page loads, and until Back restores this page.
     await new Promise((resolve) => addEventListener('pageshow', resolve, { once: true }));
   };
@@ -41,7 +49,7 @@ export function ProviderButton({
         className={isAlone ? 'button primary' : 'button outline'}
         aria-disabled={isBusy}
         autoFocus={isAlone}
-        onClick={() => run(go)}
+        onClick={(e) => run(() => go(e.currentTarget.form))}
       >
         <bdi>{name === '' ? strings.signInSso : strings.signInWith(name)}</bdi>
       </button>

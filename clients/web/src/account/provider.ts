@@ -1,7 +1,14 @@
 /** Single sign-on: the page redirects to the provider, which redirects back with its response. */
 import type { Auth } from '@parley/sdk/auth';
 import type { User } from '@parley/sdk';
-import { getMetadata } from '@parley/react/internal/text/reason-text.ts';
+import {
+  describeError,
+  getInvalidField,
+  getMetadata,
+  getReason,
+} from '@parley/react/internal/text/reason-text.ts';
+import { strings } from '../i18n/strings.ts';
+import { describeApproval } from './form-validation.ts';
 import { readSession, saveUsername } from './session-store.ts';
 import { PENDING_SIGN_IN_KEY, RETURN_PATH } from './provider-return.ts';
 import type { AccountWarning } from './second-account.tsx';
@@ -89,6 +96,15 @@ export async function completeSignIn(
   const { userId } = user;
   const isReauthentication = userId === formerUserId && inviteCode === undefined;
   return { userId, warning: isReauthentication ? undefined : await findWarning(user, inviteCode) };
+}
+
+export function describeProviderError(error: unknown): string {
+  const needsInvitation =
+    getReason(error) === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
+  if (needsInvitation) return strings.linkNeeded;
+  if ('imported' in getMetadata(error)) return strings.importUnlinked;
+  if (getInvalidField(error) === 'email') return strings.providerEmailNeeded;
+  return describeApproval(error) ?? describeError(error);
 }
 
 async function findWarning(

@@ -6,13 +6,7 @@ import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
-import {
-  suggestUsername,
-  extractInviteCode,
-  getEmailCheck,
-  readEmailParam,
-  type SignupPolicy,
-} from '@parley/sdk/internal';
+import { suggestUsername, getEmailCheck, type SignupPolicy } from '@parley/sdk/internal';
 import { type SignInValues, validateForm, type FormError, toFormError } from './form-validation.ts';
 import { Field } from '@parley/react/internal/ui/field.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
@@ -40,6 +34,8 @@ export interface SignInProps {
   readonly terms: SignupPolicy;
   /** The invitation code from the page's URL. */
   readonly invite?: string | undefined;
+  /** The address that the invitation was emailed to. */
+  readonly email?: string | undefined;
   /** True if the invitation is for an existing account that already has a name and messages. */
   readonly isAwaited?: boolean;
   /** Opens the sign-up form first, unless sign-up is closed. */
@@ -47,6 +43,8 @@ export interface SignInProps {
   /** Replaces the logo and the title. */
   readonly heading?: ReactNode;
   readonly footer?: ReactNode;
+  /** Opens an invitation that the user has entered. */
+  readonly openLink: (link: string) => void;
   /** Opens the forgotten password flow. */
   readonly forgotten: () => void;
   readonly onSubmit: (entry: SignInValues) => Promise<void>;
@@ -78,8 +76,9 @@ function SsoButton({
   auth,
   terms,
   invite,
+  openLink,
   isAlone,
-}: Pick<SignInProps, 'auth' | 'terms' | 'invite'> & { readonly isAlone: boolean }): ReactNode {
+}: SignInProps & { readonly isAlone: boolean }): ReactNode {
   const { provider } = terms;
   if (provider === undefined) return null;
   const placeholder = (
@@ -90,7 +89,7 @@ function SsoButton({
   );
   return (
     <Suspense fallback={placeholder}>
-      <ProviderButton auth={auth} name={provider} invite={invite} isAlone={isAlone} />
+      <ProviderButton {...{ auth, invite, openLink, isAlone }} name={provider} />
     </Suspense>
   );
 }
@@ -109,16 +108,21 @@ function PasswordSignIn(props: SignInProps): ReactNode {
   const suggested = useRef('');
   const isNew = mode === 'sign-up';
   const isAwaited = isNew && props.isAwaited === true;
-  const checkNote = isAwaited ? undefined : getEmailNote(terms, invite !== undefined && !needsCode);
+  const checkNote = isAwaited ? undefined : getEmailNote(props, invite !== undefined && !needsCode);
 
   const enter = async (fields: HTMLFormElement): Promise<void> => {
-    const entry = readForm(fields, mode, terms, checkNote === undefined);
-    const found =
-      validateForm(entry) ??
-      (await props.onSubmit(entry).then(
-        () => undefined,
-        (error: unknown) => toFormError(error, entry),
-      ));
+    const parser = mayHoldInvitation(fields) ? await import('./entered-invitation.ts') : undefined;
+    const { link, error, ...codes } = parser?.readFormInvitation(fields) ?? {};
+    if (link) return props.openLink(link);
+    const entry = { ...readForm(fields, mode, terms, checkNote === undefined), ...codes };
+    let found = error ?? validateForm(entry);
+    try {
+      if (found === undefined) await props.onSubmit(entry);
+    } catch (rejection) {
+      found = toFormError(rejection, entry);
+      if (found.field === 'inviteCode' && parser && entry.inviteCode)
+        found = await parser.explainRejection(found, entry.inviteCode);
+    }
     // The code field must be rendered before it can be focused.
     flushSync(() => {
       setFormError(found);
@@ -133,6 +137,8 @@ function PasswordSignIn(props: SignInProps): ReactNode {
       field.value = suggested.current = suggestUsername(value);
   };
   const swap = (): void => {
+    const code = form.current && readField(form.current, 'inviteCode');
+    if (code) void import('./entered-invitation.ts').then((parser) => parser.rememberGroup(code));
     // The other form's fields must be rendered before one of them can be focused.
     flushSync(() => {
       setMode(isNew ? 'sign-in' : 'sign-up');
@@ -161,6 +167,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             isNew={isNew}
             isAwaited={isAwaited}
             username={props.username}
+            email={props.email}
             error={formError}
             invite={isNew ? (invite ?? (needsCode ? '' : undefined)) : undefined}
             hidesCode={!needsCode}
@@ -238,8 +245,8 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
 }
 
 /** Returns undefined unless the address is verified before the account is created. */
-function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
-  const check = getEmailCheck(terms, isInvited, readEmailParam(location.search));
+function getEmailNote({ terms, email }: SignInProps, isInvited: boolean): string | undefined {
+  const check = getEmailCheck(terms, isInvited, email);
   if (check === 'domains') return strings.emailOf(terms.signupDomains.join(` ${strings.or} `));
   return check && strings.emailNotes[check];
 }
@@ -283,6 +290,7 @@ interface FieldsProps {
   /** A code from a link stays hidden unless the server rejects it. */
   readonly hidesCode: boolean;
   readonly username: string | undefined;
+  readonly email: string | undefined;
   readonly error: FormError | undefined;
 }
 
@@ -320,7 +328,7 @@ function Fields(props: FieldsProps): ReactNode {
           name="email"
           type="email"
           autoComplete="email"
-          defaultValue={readEmailParam(location.search)}
+          defaultValue={props.email}
           note={emailNote}
           error={getError('email')}
         />
@@ -372,8 +380,13 @@ function readForm(
     password: readField(form, 'password'),
     displayName: readField(form, 'displayName').trim(),
     ...(isEmailOptional ? { optionalEmail: email || undefined } : { email }),
-    inviteCode: has('inviteCode') ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
+    inviteCode: has('inviteCode') ? readField(form, 'inviteCode').trim() : undefined,
   };
+}
+
+function mayHoldInvitation(form: HTMLFormElement): boolean {
+  const isLong = (name: string): boolean => readField(form, name).length > 25;
+  return readField(form, 'inviteCode') !== '' || ['username', 'displayName', 'email'].some(isLong);
 }
 
 function focusField(form: HTMLFormElement | null, name: string | undefined): void {

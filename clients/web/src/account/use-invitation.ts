@@ -2,13 +2,16 @@
 import type { InvitePreview } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { useRequest } from '@parley/react/internal/ui/use-request.ts';
+import { getMetadata } from '@parley/react/internal/text/reason-text.ts';
 import { useCallback } from 'react';
+import { strings } from '../i18n/strings.ts';
 
 const TYPED_MS = 600;
 
 export interface InvitationState {
   readonly preview?: InvitePreview | undefined;
   readonly error?: string | undefined;
+  readonly reload?: () => void;
 }
 
 /**
@@ -18,5 +21,8 @@ export interface InvitationState {
 export function useInvitation(auth: Auth, invitation: string, typed = false): InvitationState {
   const load = useCallback(() => auth.invitation(invitation), [auth, invitation]);
   const request = useRequest(invitation === '' ? undefined : load, typed ? TYPED_MS : 0);
-  return request.isCurrent ? { preview: request.value, error: request.errorText } : {};
+  if (!request.isCurrent || request.isReloading) return {};
+  const { value: preview, error, errorText, reload } = request;
+  const isUsedUp = error !== undefined && getMetadata(error)['cause'] === 'used';
+  return { preview, reload, error: isUsedUp ? strings.linkUsedUp : errorText };
 }

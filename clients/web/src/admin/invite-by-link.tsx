@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { type ReactNode, useId, useRef, useState } from 'react';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
-import { formatSignupLink, parseJoinCode, withGroupInvite } from '@parley/sdk/internal';
+import { formatSignupLink, parseInvitation, withGroupInvite } from '@parley/sdk/internal';
 import { ShareLink } from '../account/share-link.tsx';
 import { strings } from '../i18n/strings.ts';
 import { AdminError, getErrorText, useAdmin } from './admin-client.ts';
@@ -135,7 +135,7 @@ function focus(button: HTMLElement | null): void {
 /** With a group's invite link, a single link both creates the account and joins the group. */
 function parseGroupLink(groupLink: string): string | undefined {
   if (groupLink === '') return undefined;
-  const code = parseJoinCode(groupLink.slice(groupLink.indexOf('/join/')));
+  const code = parseInvitation(groupLink)?.groupCode;
   if (code === undefined) throw new AdminError('BAD_FIELD', adminStrings.badGroupLink);
   return code;
 }

@@ -3,8 +3,9 @@ import type { Client, Conversation } from '@parley/sdk';
 import { ClientProvider } from '@parley/sdk/react';
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
-import { parseJoinCode } from '@parley/sdk/internal';
-import { leaveJoinPage } from '../account/join-link.ts';
+import { leaveJoinPage, readPageInvitation } from '../account/join-link.ts';
+import { readPendingJoin } from '../account/pending-join.ts';
+import { useJoinRequests } from '../navigation/join-request.ts';
 import { useIsConsole } from '../admin/route.ts';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
@@ -134,13 +135,9 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
     (userId: string) => openConversation(client.direct(userId).id),
     [client],
   );
-  const resolveLink = useCallback(
-    (href: string) => resolveInternalLink(href, () => setOpen('join')),
-    [],
-  );
 
   return (
-    <LinkContext value={resolveLink}>
+    <LinkContext value={resolveInternalLink}>
       <div
         className={hasInfo && isWide ? 'shell with-info' : 'shell'}
         data-layout={layout}
@@ -193,7 +190,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
 
 function getInitialSheet(): OpenSheet {
   if (location.search === '?share') return 'share';
-  return parseJoinCode(location.pathname) === undefined ? undefined : 'join';
+  return readPageInvitation()?.groupCode || readPendingJoin() ? 'join' : undefined;
 }
 
 interface InfoRegionProps {
@@ -251,6 +248,11 @@ interface SheetsProps {
 
 function Sheets({ open, show, auth, signOut }: SheetsProps): ReactNode {
   const close = (): void => show(undefined);
+  const [entered, setEntered] = useState<string>();
+  useJoinRequests((text) => {
+    setEntered(text);
+    show('join');
+  });
   switch (open) {
     case 'new':
       return <NewConversation close={close} onOpen={openConversation} join={() => show('join')} />;
@@ -258,10 +260,11 @@ function Sheets({ open, show, auth, signOut }: SheetsProps): ReactNode {
       return (
         <JoinSheet
           auth={auth}
-          code={parseJoinCode(location.pathname) ?? ''}
+          entered={entered}
           onOpen={openConversation}
           close={() => {
             leaveJoinPage();
+            setEntered(undefined);
             close();
           }}
         />

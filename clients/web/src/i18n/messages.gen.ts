@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 842;
+export const MESSAGE_COUNT = 853;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -228,6 +228,19 @@ export type Messages = {
   joinAsGuest: string;
   linkOrCode: string;
   haveInvitation: string;
+  invitation: string;
+  notAnInvitation: string;
+  alreadySignedIn: string;
+  endedInvitation: {
+    used: string;
+    expired: string;
+    invalid: string;
+  };
+  openLink: string;
+  invitationElsewhere: (host: string) => string;
+  groupLinkOnly: string;
+  linkUsedUp: string;
+  ownKeysPending: string;
   linkAllowsGuests: string;
   makeLink: string;
   linkFacts: (uses: number, usesMax: number) => string;

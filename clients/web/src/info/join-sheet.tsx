@@ -1,11 +1,20 @@
 /** Shows a preview of a group and lets the user join it with a link or code. */
 import type { Auth } from '@parley/sdk/auth';
-import { useClient, useStore } from '@parley/sdk/react';
+import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
 import { GroupPreview } from '../account/invite-page.tsx';
-import { takePendingJoin } from '../account/pending-join.ts';
+import { readPageInvitation } from '../account/join-link.ts';
+import { readPendingJoin } from '../account/pending-join.ts';
 import { useInvitation } from '../account/use-invitation.ts';
-import { getInvitationName, getInvitedGroupId } from '@parley/sdk/internal';
+import {
+  formatInvitation,
+  getInvitationName,
+  getInvitedGroupId,
+  hasAgreedToJoin,
+  type ParsedInvitation,
+  parseInvitation,
+  useDebounced,
+} from '@parley/sdk/internal';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
@@ -17,29 +26,35 @@ import { useWorkspace } from '../workspace/workspace.ts';
 
 export interface JoinSheetProps {
   readonly auth: Auth;
-  /** Empty if the user has not pasted a code yet. */
-  readonly code: string;
+  /** Text from a search box or a message. Without it, the sheet shows the page's invitation, the pending one or a field. */
+  readonly entered: string | undefined;
   readonly onOpen: (id: string) => void;
   readonly close: () => void;
 }
 
-export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactNode {
+export function JoinSheet({ auth, entered, onOpen, close }: JoinSheetProps): ReactNode {
   const id = useId();
   const client = useClient();
   const isChannel = useLayout() === 'workspace';
-  const [invitation, setInvitation] = useState(code);
-  const { run, error: rejection, setError: setRejection } = useAction(describeJoinError);
-  const { preview, ...found } = useInvitation(auth, invitation, code === '');
+  const [given] = useState(() => entered ?? readOpenLink());
+  const [text, setText] = useState(given);
+  const invitation = parseInvitation(text, location.origin);
+  const code = (invitation?.url === location.origin && invitation.groupCode) || '';
+  const isTyping = useDebounced(text) !== text;
+  const { run, isBusy, error: rejection, setError: setRejection } = useAction(describeJoinError);
+  const { preview, ...found } = useInvitation(auth, code, given === '');
   const workspace = useWorkspace();
   const hasChats = useHasEncryptedChats();
-  const problem = rejection ?? found.error;
+  const unusable = text.trim() === '' || isTyping ? undefined : describeUnusable(invitation);
+  // The preview's error names the cause more exactly. A join in progress may have used the link up itself.
+  const problem = isBusy ? undefined : (unusable ?? found.error ?? rejection);
   useOpenIfMember(code, (group) => {
     close();
     onOpen(group);
   });
   const join = (): void =>
     run(async () => {
-      const conversation = await client.join(invitation);
+      const conversation = await client.join(code);
       close();
       onOpen(conversation.id);
     });
@@ -54,16 +69,17 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
           className="button primary"
           // Focus the button once the preview has loaded, so that a user who followed a link can just press Enter.
           key={preview === undefined ? 'not yet' : 'ready'}
-          autoFocus={preview !== undefined && code !== ''}
-          disabled={preview === undefined}
-          onClick={join}
+          autoFocus={preview !== undefined && given !== ''}
+          disabled={preview === undefined && found.error === undefined}
+          aria-disabled={isBusy || undefined}
+          onClick={preview === undefined ? found.reload : join}
         >
-          {strings.join}
+          {isBusy ? strings.oneMoment : found.error === undefined ? strings.join : strings.tryAgain}
         </button>
       }
     >
       <div className="sheet-body">
-        {code === '' && (
+        {given === '' && (
           <div className="field">
             <label htmlFor={id}>{strings.linkOrCode}</label>
             <input
@@ -72,11 +88,11 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
               data-focus
               autoCapitalize="none"
               spellCheck={false}
-              value={invitation}
+              value={text}
               aria-describedby={`${id}-note`}
               onChange={(e) => {
                 setRejection(undefined);
-                setInvitation(e.target.value.trim());
+                setText(e.target.value);
               }}
             />
             <p className="note" id={`${id}-note`}>
@@ -86,38 +102,55 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
         )}
         {preview !== undefined && (
           <GroupPreview
-            code={invitation}
+            code={code}
             preview={{ ...preview, name: getInvitationName(preview, workspace, hasChats) }}
             isChannel={isChannel}
           />
         )}
         <ErrorMessage text={problem} />
+        {invitation && invitation.url !== location.origin && (
+          <a href={formatInvitation(invitation)} target="_blank" rel="noopener noreferrer">
+            {strings.openLink}
+          </a>
+        )}
       </div>
     </Sheet>
   );
 }
 
-/** Over plain HTTP, the account that lacks keys is the user's own. */
-function describeJoinError(error: unknown): string {
-  const needsHttps = !isSecureContext && getReason(error) === 'KEYS_EXHAUSTED';
-  return needsHttps ? strings.browserCannotEncrypt : describeError(error);
+function readOpenLink(): string {
+  const groupCode = readPageInvitation()?.groupCode ?? readPendingJoin()?.code;
+  return groupCode ? formatInvitation({ url: location.origin, groupCode }) : '';
 }
 
-/** A user who signed in on the group's invite page has already agreed to join. */
+/** Returns undefined for an invitation to a group on this server. */
+function describeUnusable(invitation: ParsedInvitation | undefined): string | undefined {
+  if (invitation?.url === undefined) return strings.notAnInvitation;
+  if (invitation.url !== location.origin)
+    return strings.invitationElsewhere(new URL(invitation.url).host);
+  return invitation.groupCode ? undefined : strings.alreadySignedIn;
+}
+
+/** The account that lacks keys is the user's own. */
+function describeJoinError(error: unknown): string {
+  if (getReason(error) !== 'KEYS_EXHAUSTED') return describeError(error);
+  return isSecureContext ? strings.ownKeysPending : strings.browserCannotEncrypt;
+}
+
+/** A user who signed in for the group has already agreed to join. */
 function usePendingJoin(code: string, join: () => void): void {
+  const hasAgreed = hasAgreedToJoin(readPendingJoin(), code, useMe().username);
   useEffect(() => {
-    if (takePendingJoin() === code) join();
+    if (hasAgreed) join();
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `join` changes on every render
-  }, [code]);
+  }, [hasAgreed]);
 }
 
 /** If the user is already a member, the link just opens the group. */
 function useOpenIfMember(code: string, enter: (id: string) => void): void {
   const client = useClient();
-  const group = useMemo(
-    () => (code === '' ? undefined : client.conversation(getInvitedGroupId(code))),
-    [client, code],
-  );
+  const id = getInvitedGroupId(code);
+  const group = useMemo(() => (id === '' ? undefined : client.conversation(id)), [client, id]);
   const info = useStore(group?.info);
   // `kind` is not set to 'group' until the conversation is known locally.
   const isIn = info?.kind === 'group' && info.role !== undefined;

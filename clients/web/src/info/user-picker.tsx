@@ -9,6 +9,7 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
 import {
+  findInvitation,
   matchesQuery,
   type UserSearchResult,
   useSuggestedUsers,
@@ -16,6 +17,7 @@ import {
 } from '@parley/sdk/internal';
 import { getHandle, getDisplayName, findNamesakes } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { requestJoin } from '../navigation/join-request.ts';
 import { findUniqueMatch } from './unique-match.ts';
 import { isImeKey } from '@parley/react/internal/ui/ime.ts';
 
@@ -73,7 +75,10 @@ export function UserPicker(props: UserPickerProps): ReactNode {
           dir="auto"
           data-focus
           value={text}
-          onChange={(e) => setText(e.target.value)}
+          onChange={(e) => {
+            if (findInvitation(e.target.value, location.origin)) requestJoin(e.target.value);
+            else setText(e.target.value);
+          }}
           onKeyDown={onKeyDown}
         />
       </div>

@@ -9,12 +9,18 @@ import { useChannelSearch } from '../channels/use-channel-search.ts';
 import { useHasEncryptedChats } from '@parley/react/internal/encryption/use-encryption.ts';
 import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
+import { requestJoin } from '../navigation/join-request.ts';
 import { ConversationResults } from './conversation-results.tsx';
 import { parseSearch } from './search-filters.ts';
 import { type MessageSearch, useMessageSearch } from './use-message-search.ts';
 import { MessageResults } from './message-results.tsx';
 import { ListRow, findDuplicateTitles } from '@parley/react/internal/list/list-row.tsx';
-import { type UserSearchResult, useConversationSearch, useUserSearch } from '@parley/sdk/internal';
+import {
+  findInvitation,
+  type UserSearchResult,
+  useConversationSearch,
+  useUserSearch,
+} from '@parley/sdk/internal';
 import { UserLabel } from '@parley/react/internal/list/user-label.tsx';
 
 export interface SearchResultsProps {
@@ -30,12 +36,23 @@ export function SearchResults(props: SearchResultsProps): ReactNode {
   const { conversationId } = props;
   return (
     <div className="list-box" onKeyDown={moveFocus}>
-      {conversationId === undefined ? (
+      {findInvitation(props.text, location.origin) ? (
+        <InvitationResult text={props.text} />
+      ) : conversationId === undefined ? (
         <AllResults {...props} />
       ) : (
         <ConversationResults key={conversationId} {...props} conversationId={conversationId} />
       )}
     </div>
+  );
+}
+
+/** An invitation is never sent as a query, because it may be another server's secret. */
+function InvitationResult({ text }: { readonly text: string }): ReactNode {
+  return (
+    <button type="button" className="list-row" data-settled onClick={() => requestJoin(text)}>
+      <span className="name">{strings.haveInvitation}</span>
+    </button>
   );
 }
 

@@ -1,6 +1,5 @@
-/** The server's sign-up policy, the invitations in its links, and the rules of the sign-up form. */
+/** The server's sign-up policy, and the rules of the sign-up form. */
 import { USERNAME_PATTERN } from '../../../../../core/portable/limits.ts';
-import { requestJson } from '../../protocol/rest-request.ts';
 
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
@@ -58,56 +57,13 @@ export function parsePolicy(meta: unknown): SignupPolicy {
   };
 }
 
-/** Extracts the invitation code from pasted text, which is either the code itself or a URL that contains it. */
-export function extractInviteCode(text: string): string {
-  const trimmed = text.trim();
-  return URL.canParse(trimmed) ? (readInviteParam(new URL(trimmed).search) ?? trimmed) : trimmed;
-}
-
-/** Reads the accompanying `&username=NAME` parameter, which identifies the imported account reserved for this user. */
-export function readUsernameParam(search: string): string | undefined {
-  return new URLSearchParams(search).get('username')?.trim() || undefined;
-}
-
 /** The code in an imported user's invitation starts with that user's ID. */
 export function invitesOtherAccount(code: string | undefined, userId: string): boolean {
   return code?.startsWith('usr_') === true && !code.startsWith(userId);
 }
 
-/** Reads the address that an invitation was emailed to. */
-export function readEmailParam(search: string): string | undefined {
-  return new URLSearchParams(search).get('email') || undefined;
-}
-
-/** `?signup` opens the sign-up form. It is the invite link of a server that anyone can join. */
-export function hasSignupParam(search: string): boolean {
-  return new URLSearchParams(search).has('signup');
-}
-
-/** Reads `?invite=CODE` from a query string. */
-export function readInviteParam(search: string): string | undefined {
-  return new URLSearchParams(search).get('invite')?.trim() || undefined;
-}
-
 /** The server's page that explains how to set up HTTPS. */
 export const HTTPS_GUIDE_PATH = '/https.html';
-
-const JOIN_PAGE = /^\/join\/([\w-]+)\/?$/;
-
-export function parseJoinCode(pathname: string): string | undefined {
-  return JOIN_PAGE.exec(pathname)?.[1];
-}
-
-const CODE_CHARACTERS = 39;
-const SECRET_CHARACTERS = 13;
-
-/**
- * Returns the group ID for an invitation. The link ends with the invitation code, and
- * the code starts with the group ID.
- */
-export function getInvitedGroupId(invitation: string): string {
-  return `cnv_${invitation.trim().toLowerCase().slice(-CODE_CHARACTERS, -SECRET_CHARACTERS)}`;
-}
 
 /** This only catches typos. The server does the real validation. */
 export const EMAIL: RegExp = /^[^\s@]+@[^\s@]+$/;
@@ -134,19 +90,4 @@ export function getEmailCheck(
   if (!policy.emails) return undefined;
   if (invitedEmail) return 'email';
   return isInvited ? undefined : policy.check;
-}
-
-const ENDED_INVITES = ['used', 'expired', 'invalid'] as const;
-export type EndedInvite = (typeof ENDED_INVITES)[number];
-const CHECK_MS = 5_000;
-
-/** Returns why an invitation has ended. Also returns undefined if the check fails, because the sign-up validates the code. */
-export async function checkInvite(
-  url: string,
-  inviteCode: string,
-  username: string | undefined,
-): Promise<EndedInvite | undefined> {
-  const options = { url, body: { inviteCode, username }, timeoutMs: CHECK_MS };
-  const response = await requestJson('POST', '/v1/auth/invite', options).catch(() => ({}));
-  return ENDED_INVITES.find((ended) => ended === (response as { state?: string }).state);
 }
