@@ -14,8 +14,13 @@ export type Routes = {
   search: { conversationId: string };
   sharedMedia: { conversationId: string };
   /** The message's chat or thread must stay open below these two screens. */
-  forward: { conversationId: string; messageKey: string; isDisappearing: boolean };
-  emoji: { conversationId: string; messageKey: string };
+  forward: {
+    conversationId: string;
+    messageKey: string;
+    sequence: number;
+    isDisappearing: boolean;
+  };
+  emoji: { conversationId: string; messageKey: string; sequence: number };
   newMessage: undefined;
   newGroup: undefined;
   channels: undefined;

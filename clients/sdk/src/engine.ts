@@ -23,6 +23,7 @@ import { LocalDirects } from './local/local-directs.ts';
 import { SavedDraft } from './local/draft.ts';
 import { Emitter } from './emitter.ts';
 import { checkSession, isRevocation, type WipeScope } from './erasure/check-session.ts';
+import { releaseDraftTarget } from './erasure/draft-targets.ts';
 import { deletePhotoCache } from './erasure/photo-cache.ts';
 import {
   checkUncachedConversations,
@@ -137,6 +138,7 @@ export class Engine implements ViewContext {
       onLost: () => this.#onStorageLost(),
       onFenced: () => this.#lifecycle.becomePassive(),
       isCacheReadOnly: () => this.tabs?.isFollowing,
+      onCacheWrite: (puts) => this.media?.follow?.(puts),
     });
     this.#own = new LocalState(this.#store, () => this.tabs?.session?.sharing);
     this.account = new Account(this.#own, options);
@@ -212,6 +214,10 @@ export class Engine implements ViewContext {
     this.connection.state.subscribe(() => this.#views.refreshLists());
     this.on('deleted', ({ conversationId }) => this.#onDeleted(conversationId));
     this.on('erased', ({ conversationId }) => this.#dropUnsent(conversationId));
+    // Only the tab that owns the cache writes to it, but every tab holds files in memory.
+    this.on('erased', ({ conversationId: id, sequences }) =>
+      this.media?.follow?.(sequences.map((each) => ({ table: 'messages', key: [id, each] }))),
+    );
     // A send that was in flight during a deletion can be canceled only after it has failed.
     this.on('failed', ({ conversationId }) =>
       queueMicrotask(() => this.#dropUnsent(conversationId)),
@@ -740,6 +746,7 @@ export class Engine implements ViewContext {
           this.tabs?.leader?.onStored(outcome, messages);
           this.#onSyncStored(outcome);
         },
+        onRemoved: (id, message) => releaseDraftTarget(this.#own, id, message),
         onEvicted: (ids) => this.tabs?.leader?.onEvicted(ids),
         listed: () => this.#onLive(),
         onOverflow: () => this.connection.reconnect(),

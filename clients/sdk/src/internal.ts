@@ -74,6 +74,7 @@ export * from './internal/timeline/use-forward.ts';
 export * from './internal/timeline/use-message-timer.ts';
 export * from './internal/timeline/use-poll.ts';
 export * from './internal/timeline/use-shown-hit.ts';
+export * from './internal/timeline/watch-removal.ts';
 export { type ParsedInvitation, parseInvitation } from './protocol/invitation.ts';
 export { type InvitationParts, readInvitationUrl } from './protocol/invitation-url.ts';
 export { watchTopic } from './workspace/account-summary.ts';

@@ -9,6 +9,7 @@ export {
   mediaFiles,
   type OpenOptions,
 } from './media/media-files.ts';
+export { createPhotoRequest } from './media/message-photos.ts';
 export { PartUploader } from './media/part-uploader.ts';
 export { type PutPart, putPart } from './media/put-part.ts';
 export { PHOTO_CACHE } from './erasure/photo-cache.ts';

@@ -17,7 +17,13 @@ import { Button, Label } from '../ui/controls.tsx';
 import { describeSendFailure } from '../ui/errors.ts';
 import { useColors } from '../ui/theme.ts';
 import { formatTime } from '../ui/time.ts';
-import { findMissingFeature, getBubbleText, isPreview, useQuoteSummary } from './content.ts';
+import {
+  findMissingFeature,
+  getBubbleText,
+  isPreview,
+  summarizeRow,
+  useQuoteSummary,
+} from './content.ts';
 import { FormattedText } from './formatted-text.tsx';
 import { LinkPreview } from './link-preview.tsx';
 import { MessageButtons } from './message-buttons.tsx';
@@ -104,7 +110,7 @@ export function Bubble({
         )}
         {poll && <PollCard {...shared} poll={poll} />}
         <View style={styles.body}>
-          {row.deleted && <Note text={strings.messageDeleted} />}
+          {row.deleted && <Note text={summarizeRow(row)} />}
           {text.body !== '' && !poll && <FormattedText text={text} onLongPress={onActions} />}
           {missing !== undefined && <Note text={strings.missingFeature(missing)} />}
           <View style={styles.status}>

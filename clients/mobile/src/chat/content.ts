@@ -34,9 +34,14 @@ export function getBubbleText({
 }
 
 export function summarize(
-  source: SummarySource & { readonly deleted?: boolean; readonly unreadable?: boolean },
+  source: SummarySource & {
+    readonly deleted?: boolean;
+    readonly expired?: boolean | undefined;
+    readonly unreadable?: boolean;
+  },
 ): string {
   if (source.unreadable) return strings.unreadable.preview;
+  if (source.expired) return strings.messageExpired;
   return source.deleted
     ? strings.messageDeleted
     : summarizeMessage(source, strings) || strings.message;
@@ -48,6 +53,6 @@ export function useQuoteSummary(quote: Quote | undefined): string {
   return quote?.deleted || quote?.text !== undefined ? summarize({ ...quote, mine }) : '';
 }
 
-export function summarizeRow({ deleted, content, mine }: MessageRow): string {
-  return summarize({ ...content, deleted, mine });
+export function summarizeRow({ deleted, expired, content, mine }: MessageRow): string {
+  return summarize({ ...content, deleted, expired, mine });
 }

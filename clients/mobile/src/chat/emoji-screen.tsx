@@ -19,6 +19,7 @@ import { SearchField } from '../ui/search-field.tsx';
 import { useColors } from '../ui/theme.ts';
 import { showToast } from '../ui/toast.tsx';
 import { useRequest } from '../ui/use-request.ts';
+import { useCloseOnRemoval } from './use-close-on-removal.ts';
 
 type Category = (typeof EMOJI_CATEGORIES)[number];
 
@@ -29,6 +30,7 @@ let cached: readonly StandardEmoji[] | undefined;
 
 export function EmojiScreen({ navigation, route: { params } }: ScreenProps<'emoji'>) {
   const conversation = useClient().conversation(params.conversationId);
+  useCloseOnRemoval(params);
   const { url } = useSession();
   const list = useRequest(
     useCallback(async () => (cached ??= await fetchStandardEmoji(url, strings.emojiData)), [url]),

@@ -42,7 +42,7 @@ export function MessageActions({ conversation, row, onClose }: MessageActionsPro
   const root = row.threadRoot ?? sequence ?? 0;
   const scopes = getDeleteScopes(row, { conversation, offers });
   const canAnswer = info.canSend && sequence !== undefined;
-  const message = { conversationId, messageKey: key };
+  const message = { conversationId, messageKey: key, sequence: sequence ?? 0 };
   const isDisappearing = (row.content?.expireAfterMs ?? 0) > 0;
   const choose = (action: () => unknown) => (): void => {
     onClose();

@@ -105,6 +105,7 @@ export type Messages = {
   deviceInTheWay: (name: string) => string;
   arrived: (count: number, last: string) => string;
   messageDeleted: string;
+  messageExpired: string;
   made: (by: string, name: string, isChannel: boolean) => string;
   changedVisibility: (by: string, isPublic: boolean, isChannel: boolean) => string;
   changedArchive: (by: string, isArchived: boolean, isChannel: boolean) => string;

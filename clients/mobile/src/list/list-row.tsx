@@ -108,7 +108,7 @@ function Mark({ icon, label }: { icon: IconName; label: string }) {
 
 /** `reply` is an unread thread reply that is newer than the last message. */
 function usePreview(
-  { kind, last, draft, typing }: ConversationRow,
+  { kind, last, draft, typing, timeMs }: ConversationRow,
   reply: Quote | undefined,
 ): [string, Color] {
   const name = useName(typing[0] ?? (reply ?? last)?.sender);
@@ -118,7 +118,8 @@ function usePreview(
   if (draft) return [strings.draft(draft), 'danger'];
   if (reply && replyText === '') return [strings.thread, 'muted'];
   if (reply) return [isGroup ? prefixSender(name, replyText) : replyText, 'muted'];
-  if (last === undefined) return [strings.noMessages, 'muted'];
+  // A row whose last message has expired keeps its time.
+  if (last === undefined) return [timeMs > 0 ? '' : strings.noMessages, 'muted'];
   const text = markDirection(summarize(last));
   return [isGroup ? prefixSender(last.mine ? strings.youName : name, text) : text, 'muted'];
 }

@@ -26,11 +26,15 @@ interface ViewerProps {
 
 export function Viewer({ files, first, onClose }: ViewerProps) {
   const { top, bottom, left, right } = useSafeAreaInsets();
-  const [position, setPosition] = useState(first);
+  // The positions shift when a message is deleted or expires.
+  const [shown, setShown] = useState(getId(files[first]));
+  const position = files.findIndex((file) => getId(file) === shown);
   const ref = files[position];
+  useEffect(() => {
+    if (position < 0) onClose();
+  }, [position]);
   if (ref === undefined) return null;
-  const move = (step: number): void =>
-    setPosition((now) => Math.min(files.length - 1, Math.max(0, now + step)));
+  const move = (step: number): void => setShown(getId(files[position + step] ?? ref));
   const onSwipe = (swipe: Swipe): void =>
     swipe === 'down' ? onClose() : move(swipe === 'next' ? 1 : -1);
   return (
@@ -53,7 +57,7 @@ export function Viewer({ files, first, onClose }: ViewerProps) {
             backgroundColor: '#000000',
           }}
         >
-          <Page key={position} {...ref} onClose={onClose} onSwipe={onSwipe} />
+          <Page key={shown} {...ref} onClose={onClose} onSwipe={onSwipe} />
           {files.length > 1 && (
             <View style={styles.bar}>
               <IconButton icon="back" label={strings.previousFile} onPress={() => move(-1)} />
@@ -65,6 +69,10 @@ export function Viewer({ files, first, onClose }: ViewerProps) {
       </AlwaysDark>
     </Modal>
   );
+}
+
+function getId(ref: FileRef | undefined): string | undefined {
+  return ref && `${ref.row.key}/${ref.index}`;
 }
 
 type PageProps = FileRef & { readonly onSwipe: (swipe: Swipe) => void };

@@ -6,6 +6,7 @@ import { useState } from 'react';
 import { FlatList, StyleSheet, View } from 'react-native';
 import { Avatar, getName } from '../account/avatar.tsx';
 import { useTitle } from '../account/use-title.ts';
+import { useCloseOnRemoval } from '../chat/use-close-on-removal.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { UserRow } from './user-row.tsx';
@@ -25,6 +26,7 @@ type Destination = ConversationRow | User;
 
 export function ForwardScreen({ navigation, route }: ScreenProps<'forward'>) {
   const { conversationId, messageKey, isDisappearing } = route.params;
+  useCloseOnRemoval(route.params);
   const client = useClient();
   const { border } = useColors();
   const [text, setText] = useState('');

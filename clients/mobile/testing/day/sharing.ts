@@ -1,6 +1,7 @@
 /** Forwarding, reactions, the timer, shared media, search, tables and invitations to the server. */
 import assert from 'node:assert/strict';
-import { afterAll, expect } from '@jest/globals';
+import { readdirSync } from 'node:fs';
+import { afterAll, expect, jest } from '@jest/globals';
 import type { Client, Conversation, TextMessage } from '@parley/sdk';
 import type { Page } from 'playwright-core';
 import type { Person } from '../../../../tests/browser/mobile/day-server.ts';
@@ -135,7 +136,7 @@ step('forwards a photo to a group, and a thread reply to a new DM', async () => 
   await goHome();
 });
 
-step('does not forward a message that is deleted meanwhile', async () => {
+step('closes the forward screen when its message is deleted', async () => {
   const sent = group.send({ text: { body: 'Wrong chat' } });
   await sent.accepted;
   await tap('Garden club');
@@ -143,10 +144,7 @@ step('does not forward a message that is deleted meanwhile', async () => {
   await tap('Forward');
   await tap(radio('Gus Meyer'));
   await group.remove(sent.key, 'all').accepted;
-  const { session } = await day.phone.account.load();
-  const list = session?.client.conversation(group.id);
-  await until(async () => list && !JSON.stringify(await readMessages(list)).includes('Wrong chat'));
-  await tap(button('Forward'));
+  await gone(radio('Gus Meyer'));
   await see('Message deleted');
   await goHome();
 });
@@ -216,6 +214,57 @@ step('sets the timer in a DM, and only shows it to a member of a group', async (
   await see(/^This is a disappearing message/);
   await goHome();
 });
+
+step(
+  'closes the viewer of a deleted photo, and erases an expired photo at an offline start',
+  async () => {
+    const direct = client.direct(day.user.userId);
+    const hasFile = (name: string): boolean =>
+      readdirSync(day.phone.folder, { recursive: true }).some((path) => path.includes(name));
+    const search = async () => {
+      const found = client.search({ text: '', in: direct.id, kind: 'media' });
+      await found.more();
+      return found.get().hits;
+    };
+    await web.openDirect(page, day.user.username);
+    for (const [i, name] of ['keycard.jpg', 'mistake.jpg'].entries()) {
+      await sendPhoto(name);
+      await until(async () => (await search()).length === 3 + i, 'the search index');
+    }
+    await openDetails('Gus Meyer');
+    await tap('Media, files and links');
+    await waitForThumbnails(4);
+    await tap('View photo');
+    await see('1 of 4');
+    await until(() => hasFile('mistake') && hasFile('keycard'), 'the downloaded photos');
+    const [{ sequence } = assert.fail()] = await search();
+    await gus.call(`DELETE /v1/conversations/${direct.id}/messages/${sequence}`);
+    await gone(/^1 of/);
+    await waitForThumbnails(3);
+    await until(() => !hasFile('mistake'), 'the removal of the deleted photo');
+
+    day.phone.goOffline();
+    await day.phone.kill();
+    const now = Date.now.bind(Date);
+    const wallClock = jest.spyOn(Date, 'now').mockImplementation(() => now() + 2 * 86_400_000);
+    try {
+      await day.phone.restart();
+      await see('Gus Meyer');
+      await until(() => !hasFile('keycard'), 'the removal of the expired photo');
+      await until(() => !day.phone.hasOnDisk('gate code'), 'the removal of the expired text');
+      await tap('Gus Meyer');
+      await see(/seeds\.example/);
+      expect(findAll(/gate code/)).toEqual([]);
+      expect(hasFile('roses')).toBe(true);
+    } finally {
+      await day.phone.kill();
+      wallClock.mockRestore();
+      day.phone.goOnline();
+      await day.phone.restart();
+    }
+    await see('Garden club');
+  },
+);
 
 step('says that a table scrolls only if it is cut off', async () => {
   await web.openFromList(page, 'Garden club');

@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 668;
+export const MESSAGE_COUNT = 669;
 
 export type Messages = {
   commonPassword: string;
@@ -94,6 +94,7 @@ export type Messages = {
   deviceInTheWay: (name: string) => string;
   arrived: (count: number, last: string) => string;
   messageDeleted: string;
+  messageExpired: string;
   made: (by: string, name: string, isChannel: boolean) => string;
   changedVisibility: (by: string, isPublic: boolean, isChannel: boolean) => string;
   changedArchive: (by: string, isArchived: boolean, isChannel: boolean) => string;

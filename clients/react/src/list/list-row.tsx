@@ -114,7 +114,7 @@ interface RowTimeProps {
 function RowTime({ row, hasUnread }: RowTimeProps): ReactNode {
   const times = useTimes();
   const state = useStore(row.last?.state);
-  if (row.last === undefined) return null;
+  if (row.timeMs === 0) return null;
   return (
     <span className="when" data-new={hasUnread && !row.muted}>
       {state !== undefined && <Tick is={state.is} />}
@@ -137,7 +137,7 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
   const draft = isSelected ? '' : (row.draft ?? '');
   const text = row.typing.length > 0 ? '' : draft || last?.text;
   return (
-    <span className="preview clip" dir={getTextDirection(text)}>
+    <span className="preview clip" dir={getTextDirection(text)} data-expires={last?.expireTimeMs}>
       {renderPreview()}
     </span>
   );
@@ -155,7 +155,8 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
         </>
       );
     }
-    if (last === undefined) return strings.noMessages;
+    // A row whose last message has expired keeps its time.
+    if (last === undefined) return row.timeMs > 0 ? '' : strings.noMessages;
     return (
       <>
         {sender !== '' && (

@@ -6,6 +6,7 @@ import { useName } from '../names/use-title.ts';
 import { divideClusters } from '@parley/sdk/markup';
 import { getDirectionMark } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
+import { describeRemoval } from '../timeline/row-text.ts';
 
 export function MessageSummary({ source }: { readonly source: SummarySource }): ReactNode {
   const parts = useMemo(() => toSummaryParts(source, strings), [source]);
@@ -24,7 +25,7 @@ export function MessageSummary({ source }: { readonly source: SummarySource }): 
 export function QuoteText({ quote }: { quote: Quote }): ReactNode {
   const { userId } = useMe();
   const source = useMemo(() => ({ ...quote, mine: quote.sender === userId }), [quote, userId]);
-  if (quote.deleted === true) return strings.messageDeleted;
+  if (quote.deleted === true) return describeRemoval(quote);
   return quote.text === undefined ? '\u00a0' : <MessageSummary source={source} />;
 }
 

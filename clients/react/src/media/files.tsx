@@ -1,5 +1,5 @@
 /** Provides the file transfer client and the current conversation to all components that show or send files. */
-import type { Attachment, ConversationId, MessageRow, Timeline } from '@parley/sdk';
+import type { Attachment, Client, ConversationId, MessageRow, Timeline } from '@parley/sdk';
 import { clientFiles, type MediaFiles, type OpenOptions } from '@parley/sdk/media';
 import { useClient } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo, useState } from 'react';
@@ -90,7 +90,8 @@ export function useFileUrl(
   isWanted: boolean,
 ): OpenedFile {
   const files = useFiles();
-  const { connection } = useClient();
+  const client = useClient();
+  const { connection } = client;
   const { index, key, conversationId, sequence } = location;
   // The URL of a pending message's file stays in use until the sent file has loaded, but never for another file.
   const slot = `${key} ${index}`;
@@ -111,7 +112,10 @@ export function useFileUrl(
     const stop = loadWithReconnects(connection, async () => {
       onProgress(0);
       try {
-        const file = await loadFile(files, attachment, location, { signal, onProgress });
+        const file = await loadFile({ files, client }, attachment, location, {
+          signal,
+          onProgress,
+        });
         if (!signal.aborted) setState({ slot, url: (made = URL.createObjectURL(file)) });
         return true;
       } catch (error) {
@@ -149,7 +153,7 @@ interface FileLocation {
 }
 
 async function loadFile(
-  files: MediaFiles,
+  { files, client }: { readonly files: MediaFiles; readonly client: Client },
   attachment: Attachment,
   { index, key, conversationId, sequence, version }: FileLocation,
   options: OpenOptions,
@@ -162,5 +166,6 @@ async function loadFile(
   const download = (): Promise<Blob> =>
     files[isThumbnail ? 'thumbnail' : 'open'](attachment, place, options);
   if (sequence === 0 || getFileKind(attachment) !== 'picture') return download();
-  return loadPhoto(attachment, isThumbnail, download);
+  const message = { conversation: client.conversation(conversationId), sequence };
+  return loadPhoto(attachment, isThumbnail, message, download);
 }

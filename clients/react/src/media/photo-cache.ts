@@ -1,14 +1,19 @@
 /**
- * Stores viewed photos for offline use. Each photo is encrypted at rest with a key that is derived from its attachment,
- * so the stored copy is unreadable after its message is deleted or expires.
+ * Stores viewed photos for offline use. The SDK deletes a photo when its message leaves the device. Each photo is also
+ * encrypted at rest with a key that is derived from its attachment, so a copy that a crash leaves behind is unreadable.
  */
-import type { Attachment } from '@parley/sdk';
-import { PHOTO_CACHE } from '@parley/sdk/media';
+import type { Attachment, Conversation } from '@parley/sdk';
+import { createPhotoRequest, PHOTO_CACHE } from '@parley/sdk/media';
 
 interface CacheSlot {
   readonly cache: Cache;
   readonly url: string;
   readonly key: CryptoKey;
+}
+
+interface PhotoMessage {
+  readonly conversation: Conversation;
+  readonly sequence: number;
 }
 
 const PHOTOS_MAX = 200;
@@ -19,6 +24,7 @@ const IV_BYTES = 12;
 export async function loadPhoto(
   photo: Attachment,
   isThumbnail: boolean,
+  message: PhotoMessage,
   download: () => Promise<Blob>,
 ): Promise<Blob> {
   // The cache is opened first, so that a download that finishes after sign-out cannot recreate it.
@@ -27,7 +33,7 @@ export async function loadPhoto(
   const stored = await readPhoto(slot).catch(() => undefined);
   if (stored !== undefined) return stored;
   const blob = await download();
-  if (blob.size <= PHOTO_BYTES_MAX) writePhoto(slot, blob).catch(() => undefined);
+  if (blob.size <= PHOTO_BYTES_MAX) writePhoto(slot, blob, message).catch(() => undefined);
   return blob;
 }
 
@@ -61,13 +67,28 @@ async function readPhoto({ cache, url, key }: CacheSlot): Promise<Blob | undefin
   return new Blob([photo], { type: stored.type });
 }
 
-async function writePhoto({ cache, url, key }: CacheSlot, photo: Blob): Promise<void> {
+async function writePhoto(
+  { cache, url, key }: CacheSlot,
+  photo: Blob,
+  message: PhotoMessage,
+): Promise<void> {
+  // Nothing would report the deletion of a message that is not cached, such as an old one in the gallery.
+  if (!(await isCached(message))) return;
   const iv = crypto.getRandomValues(new Uint8Array(IV_BYTES));
   const bytes = await crypto.subtle.encrypt(
     { name: 'AES-GCM', iv },
     key,
     await photo.arrayBuffer(),
   );
-  await cache.put(url, new Response(new Blob([iv, bytes], { type: photo.type })));
+  const { conversation, sequence } = message;
+  const request = createPhotoRequest(url, { conversationId: conversation.id, sequence });
+  await cache.put(request, new Response(new Blob([iv, bytes], { type: photo.type })));
+  // The message may have been removed meanwhile.
+  if (!(await isCached(message))) await cache.delete(url);
   for (const oldest of (await cache.keys()).slice(0, -PHOTOS_MAX)) await cache.delete(oldest);
+}
+
+async function isCached({ conversation, sequence }: PhotoMessage): Promise<boolean> {
+  const [message] = await conversation.readCached(sequence, sequence);
+  return message?.content !== undefined && message.deleted !== true;
 }

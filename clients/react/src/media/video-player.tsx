@@ -25,19 +25,21 @@ export function VideoPlayer(props: VideoPlayerProps): ReactNode {
   const [isWanted, setWanted] = useState(false);
   const isHere = row.sequence === undefined || file.key !== undefined;
   const poster = usePoster({ ...row, conversationId }, file, props.isNear && !isHere);
-  const opened = useOpenedFile(props, isWanted && isHere);
+  // The browser keeps a streamed video in its HTTP cache, where it would outlive a disappearing message.
+  const isStreamed = !isHere && !row.content?.expireAfterMs;
+  const opened = useOpenedFile(props, isWanted && !isStreamed);
   const [link, setLink] = useState<string | undefined>(undefined);
   const notify = useToast();
   const play = (): void => {
     setWanted(true);
     if (opened.failure !== undefined) opened.retry();
-    if (isHere) return;
+    if (!isStreamed) return;
     files
       .link(file, { conversationId, sequence: row.sequence ?? 0 })
       .then(setLink, (error: unknown) => notify(describeFileError(error)));
   };
   const { done, failure } = opened;
-  const url = isHere ? opened.url : link;
+  const url = isStreamed ? link : opened.url;
   const length = formatDuration(file.durationMs ?? 0);
   return (
     <>

@@ -1,7 +1,14 @@
 /** A full-page image viewer. Arrows and swipes step through the other images that have been loaded in the conversation. */
 import type { MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
-import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
+import {
+  type KeyboardEvent,
+  type ReactNode,
+  useEffect,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from 'react';
 import { createPortal } from 'react-dom';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { useBack } from '../ui/use-back.ts';
@@ -38,6 +45,10 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
   const place = pictures.findIndex(
     (one) => one.row.key === shown.row.key && one.index === shown.index,
   );
+  // The photo's message was deleted or has expired.
+  useEffect(() => {
+    if (place < 0) close();
+  }, [place, close]);
   const neighbour = (by: number): (() => void) | undefined => {
     const next = place < 0 ? undefined : pictures[place + by];
     if (next === undefined) return undefined;

@@ -29,21 +29,29 @@ export function LiveRegion({ conversationId, includesDms }: LiveRegionProps): Re
     };
     recordKeys();
     const offPreviews = previews?.subscribe(recordKeys);
+    // The region keeps its text after it was spoken, which must not outlive these messages.
+    let spoken: string[] = [];
     const off = client.on('message', ({ conversationId: id, row }) => {
       const isOpen = id === conversationId;
       const other = !isOpen && includesDms ? client.conversation(id).info.get() : undefined;
       if (!isOpen && (other?.peer !== row.sender || other.notify !== 'all')) return;
+      spoken = [`${id}/${row.sequence}`, ...spoken.slice(0, ANSWERS_MAX)];
       const user = client.people.get(row.sender).get();
       announcer.enqueue(
         `${getDisplayName(user) || strings.someone}: ${isOpen ? getSpokenText(row, client) : strings.newMessages(1)}`,
         answerKeys.includes(row.key),
       );
     });
-    const offDeleted = client.on('deleted', () => {
+    const clear = (): void => {
       announcer.stop();
       setAnnouncement({ text: '', count: 0 });
+    };
+    const offDeleted = client.on('deleted', clear);
+    const offErased = client.on('erased', ({ conversationId: id, sequences }) => {
+      if (sequences.some((sequence) => spoken.includes(`${id}/${sequence}`))) clear();
     });
     return () => {
+      offErased();
       offDeleted();
       off();
       offPreviews?.();

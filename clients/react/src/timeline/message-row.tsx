@@ -34,7 +34,7 @@ import type { RunPosition } from './items.ts';
 import { QuoteText } from '../markup/inline-text.tsx';
 import { isPreview } from './render-range.ts';
 import { usePreviewCode } from './use-previews.ts';
-import { getRowText, useSpokenText } from './row-text.ts';
+import { describeRemoval, getRowText, useSpokenText } from './row-text.ts';
 import { Byline, getHueStyle, SenderAvatar, SenderName } from './sender.tsx';
 import { LinkContext } from '../markup/text-link.tsx';
 import { writtenMentions } from './written-mentions.ts';
@@ -296,7 +296,7 @@ function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }):
   const client = useClient();
   const { conversationId } = useConversationScope();
   const { renderContent } = useHost();
-  if (row.deleted) return <span className="gone">{strings.messageDeleted}</span>;
+  if (row.deleted) return <span className="gone">{describeRemoval(row)}</span>;
   if (isPreview(row) && !row.content?.text?.body)
     return (
       <span className="thinking">

@@ -67,6 +67,14 @@ export const RowMenu = forwardRef(function RowMenu(
     (candidate): candidate is MessageRow => candidate.is === 'message' && candidate.key === key,
   );
   useImperativeHandle(ref, () => ({ open }));
+  // The menu and the sheets close when their message is deleted or expires. A sender must not be able to interrupt a report.
+  const isListed = row !== undefined;
+  const isGone = !isListed || row.deleted;
+  useEffect(() => {
+    if (!isGone) return;
+    setSheet((name) => (name === 'report' && isListed ? name : undefined));
+    popover.current?.hidePopover();
+  }, [isGone, isListed]);
   const listActions = useActions(props, setSheet);
   const react = (emoji: string): void => toggleReaction(conversation, row, emoji);
   const pickEmoji = (rowKey: string): void => {

@@ -6,9 +6,14 @@ import { describeFiles } from '../media/file-kind.ts';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
 
+/** An expired message appears only where something else refers to it, such as a reply or a thread. */
+export function describeRemoval({ expired }: { readonly expired?: boolean }): string {
+  return expired ? strings.messageExpired : strings.messageDeleted;
+}
+
 /** Returns the text as it was written. */
 export function getRowText(row: MessageRow): string {
-  if (row.deleted) return strings.messageDeleted;
+  if (row.deleted) return describeRemoval(row);
   const { text, fallback } = row.content ?? {};
   return text?.body || describeFiles(row.content) || fallback || strings.unknownMessage;
 }

@@ -3,7 +3,7 @@
  * messages. It is separate from the client so that applications without attachments do not load it.
  */
 import { platformFetch } from '../../../../core/portable/platform-fetch.ts';
-import type { Attachment, LinkCard } from '../protocol/contract.ts';
+import type { Attachment, LinkCard, Message } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import {
   downloadChunks,
@@ -15,9 +15,14 @@ import {
 } from './download.ts';
 import { type FileShelf, memoryFiles } from './file-store.ts';
 import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './media-interface.ts';
+import { MemoryCache } from './memory-cache.ts';
+import { deletePhotosAt } from './message-photos.ts';
+import { findRemovedPlaces, formatPlace } from './message-places.ts';
 import { type PutPart, putPart } from './put-part.ts';
 import { loadThumbnail } from './thumbnails.ts';
 import { Uploads } from './uploads.ts';
+import { listMediaIds } from '../protocol/message-files.ts';
+import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import { callServer } from '../protocol/server-calls.ts';
 
 export type { FilePlace, OpenOptions } from './download.ts';
@@ -64,7 +69,6 @@ interface SharedDownload {
   readonly callers: Set<OpenOptions>;
 }
 
-const HELD_BYTES_MAX: number = 64 * 1024 * 1024;
 /**
  * `+` is not allowed in the subtype, because any type that ends in `+xml` is an XML type, and XML documents can contain
  * scripts.
@@ -79,17 +83,15 @@ class LiveFiles implements MediaFiles {
   readonly #store: FileShelf;
   readonly #fetch: FetchFile;
   readonly #put: PutPart;
-  /** Recently opened or sent files, newest last. */
-  readonly #cache = new Map<string, Blob>();
+  readonly #cache = new MemoryCache();
   readonly #opening = new Map<string, SharedDownload>();
   /** The chunks of the last download that failed, from which the next attempt resumes. */
-  #unfinished: { readonly id: string; readonly chunks: Blob[] } | undefined;
-  #cachedBytes = 0;
+  #unfinished: { readonly id: string; readonly place: string; readonly chunks: Blob[] } | undefined;
   #server: MediaServer | undefined;
 
   constructor({ shelf: store = memoryFiles(), fetch: get, put = putPart }: MediaFilesOptions) {
     this.#store = store;
-    this.#fetch = get ?? platformFetch;
+    this.#fetch = get ?? fetchUncached;
     this.#put = put;
   }
 
@@ -100,8 +102,19 @@ class LiveFiles implements MediaFiles {
 
   clearCache(): void {
     this.#cache.clear();
-    this.#cachedBytes = 0;
     this.#unfinished = undefined;
+  }
+
+  follow(puts: readonly StorePut<CacheTable>[]): void {
+    for (const { table, key, value } of puts)
+      if (table === 'messages')
+        for (const mediaId of listMediaIds((value as Message | undefined)?.content?.message))
+          this.#cache.use(mediaId, key.join('/'));
+    const removed = findRemovedPlaces(puts);
+    if (removed.size === 0) return;
+    this.#cache.deleteAt(removed);
+    if (removed.has(this.#unfinished?.place ?? '')) this.#unfinished = undefined;
+    void deletePhotosAt(removed);
   }
 
   async wipe(): Promise<void> {
@@ -165,7 +178,7 @@ class LiveFiles implements MediaFiles {
       shelf: this.#store,
       put: (...args) => this.#track(this.#put(...args)),
       onUploaded: (mediaId, file) =>
-        this.#addToCache(mediaId, toSafeBlob([file], file.type.split(';')[0])),
+        this.#cache.add(mediaId, toSafeBlob([file], file.type.split(';')[0])),
     });
   }
 
@@ -191,7 +204,8 @@ class LiveFiles implements MediaFiles {
   ): Promise<Blob> {
     // A limited download may get a rendition, which must not be mistaken for the file.
     const id = bytesMax === Infinity ? file.mediaId : `${file.mediaId} ${bytesMax}`;
-    const held = this.#cache.get(file.mediaId) ?? this.#cache.get(id);
+    const at = formatPlace(place);
+    const held = this.#cache.use(file.mediaId, at) ?? this.#cache.use(id, at);
     if (held !== undefined) return held;
     const shared = this.#opening.get(id) ?? this.#startDownload(id, { file, place, bytesMax });
     const caller = { ...options };
@@ -215,6 +229,7 @@ class LiveFiles implements MediaFiles {
     const canceler = new AbortController();
     const callers = new Set<OpenOptions>();
     const { signal } = canceler;
+    const place = formatPlace(wanted.place);
     const chunks = this.#unfinished?.id === id ? this.#unfinished.chunks : [];
     if (chunks.length > 0) this.#unfinished = undefined;
     const download = downloadChunks({
@@ -228,27 +243,24 @@ class LiveFiles implements MediaFiles {
       try {
         for await (const chunk of download) chunks.push(new Blob([chunk]));
       } catch (error) {
-        if (chunks.length > 0 && !signal.aborted) this.#unfinished = { id, chunks };
+        if (chunks.length > 0 && !signal.aborted) this.#unfinished = { id, place, chunks };
         throw error;
       }
       const blob = toSafeBlob(chunks, wanted.file.mimeType);
       const isOriginal = blob.size === wanted.file.sizeBytes;
-      if (!signal.aborted) this.#addToCache(isOriginal ? wanted.file.mediaId : id, blob);
+      if (!signal.aborted) this.#cache.add(isOriginal ? wanted.file.mediaId : id, blob, place);
       return blob;
     };
     return { file: collect(), canceler, callers };
   }
+}
 
-  #addToCache(mediaId: string, file: Blob): void {
-    if (file.size > HELD_BYTES_MAX / 4 || this.#cache.has(mediaId)) return;
-    this.#cache.set(mediaId, file);
-    this.#cachedBytes += file.size;
-    for (const [oldest, { size }] of this.#cache) {
-      if (this.#cachedBytes <= HELD_BYTES_MAX) break;
-      this.#cache.delete(oldest);
-      this.#cachedBytes -= size;
-    }
-  }
+/**
+ * A copy in the browser's HTTP cache would outlive the file's message, and a page cannot delete it. Other platforms do not
+ * get the option, because React Native's own `fetch` implements it by changing the signed URL.
+ */
+function fetchUncached(...[url, init]: Parameters<FetchFile>): Promise<Response> {
+  return platformFetch(url, { ...init, ...('indexedDB' in globalThis && { cache: 'no-store' }) });
 }
 
 /** Blob URLs share the page's origin, so a blob must never have a type that the browser would open as a document. */

@@ -1,6 +1,7 @@
 /** Types for the attachments that an application provides, and the interface that the client expects from the media module. */
 import type { Attachment } from '../protocol/contract.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
+import type { CacheTable, StorePut } from '../storage/store-port.ts';
 
 /** A file to attach to a message. Its metadata is shown immediately to both the sender and the recipients. */
 export interface OutgoingFile {
@@ -31,6 +32,8 @@ export interface MediaPort {
   wipe(): Promise<void>;
   /** Drops the downloaded files, and keeps those that are waiting to be uploaded. */
   clearCache?(): void;
+  /** Called after each write to the cache. Drops the files of the messages that were deleted, expired or evicted. */
+  follow?(puts: readonly StorePut<CacheTable>[]): void;
 }
 
 export interface MediaServer {

@@ -106,7 +106,7 @@ export class DiskFiles implements NativeFiles, DraftStorage {
         },
         onUploaded: (mediaId, blob) => this.#cacheUpload(mediaId, blob),
       });
-    const overrides: Required<MediaPort> & Pick<MediaFiles, 'upload'> = {
+    const overrides: Required<Omit<MediaPort, 'follow'>> & Pick<MediaFiles, 'upload'> = {
       connect: (server) => {
         connect((this.#server = server));
         return createUploads(server);
@@ -187,6 +187,7 @@ export class DiskFiles implements NativeFiles, DraftStorage {
   /** Call this before each write to the message cache. */
   follow(puts: readonly StorePut<CacheTable>[]): void {
     this.#cache.follow(puts);
+    this.#downloads.follow(puts);
   }
 
   async clearCache(): Promise<void> {

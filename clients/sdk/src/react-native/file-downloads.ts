@@ -6,7 +6,9 @@ import {
   type OpenOptions,
   untilAborted,
 } from '../media/download.ts';
+import { findRemovedPlaces, formatPlace } from '../media/message-places.ts';
 import { ClientError } from '../protocol/errors.ts';
+import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import { fetchInRanges } from './fetch-in-ranges.ts';
 import type { CachedFile, FileCache } from './file-cache.ts';
 import { createPath, diskFullError, type FileFolder } from './file-folder.ts';
@@ -22,6 +24,7 @@ interface SharedDownload {
 
 interface PartialFile {
   readonly id: string;
+  readonly place: string;
   readonly path: string;
   bytes: number;
 }
@@ -61,6 +64,17 @@ export class FileDownloads {
     }
   }
 
+  /** Deletes the part of a file that was downloaded before its message left the device. */
+  follow(puts: readonly StorePut<CacheTable>[]): void {
+    const place = this.#unfinished?.place;
+    if (place === undefined || !findRemovedPlaces(puts).has(place)) return;
+    try {
+      this.#keepUnfinished(undefined);
+    } catch {
+      // The next start deletes it, and messages must be saved meanwhile.
+    }
+  }
+
   /** Resolves once no download can write another file. */
   async cancelAll(): Promise<void> {
     const running = [...this.#running.values()];
@@ -81,7 +95,13 @@ export class FileDownloads {
 
   async #download(id: string, request: Request, options: OpenOptions): Promise<CachedFile> {
     const { mediaId, name, mimeType, sizeBytes = 0 } = request.file;
-    const partial = this.#takeUnfinished(id) ?? { id, path: createPath(name, mimeType), bytes: 0 };
+    const place = formatPlace(request.place);
+    const partial = this.#takeUnfinished(id) ?? {
+      id,
+      place,
+      path: createPath(name, mimeType),
+      bytes: 0,
+    };
     const { path } = partial;
     try {
       // The sender declares the size, so only bytes that have arrived evict other files.

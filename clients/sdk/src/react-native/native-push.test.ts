@@ -1,8 +1,12 @@
 /** R136: the mock returns the server's payloads in the shapes of expo-notifications' iOS and Android serializers. */
 import assert from 'node:assert/strict';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { Client } from '../client-interface.ts';
+import { watchTray } from '../internal/timeline/watch-removal.ts';
+import type { Quote } from '../message-interface.ts';
+import { Cell } from '../store.ts';
 import { parseTarget } from './message-target.ts';
 import type { NotificationsModule, TaskManagerModule } from './native-modules.ts';
 import { expoPush, NativePush } from './native-push.ts';
@@ -47,7 +51,7 @@ function createFixture(provider: 'apns' | 'fcm') {
     getLastNotificationResponse: () => state.last,
     clearLastNotificationResponse: () => (state.last = null),
     getPresentedNotificationsAsync: async () => [
-      { request: { identifier: 'other' } },
+      { request: { identifier: 'other', content: {} } },
       response.notification,
     ],
     scheduleNotificationAsync: async ({ identifier }: { identifier: string }) =>
@@ -183,6 +187,25 @@ for (const provider of ['apns', 'fcm'] as const)
       await push.setUnsentReminder(true);
       await push.setUnsentReminder(false);
       assert.deepEqual(calls, [{ shown: 'unsent' }, { canceled: 'unsent' }, 'unsent']);
+    });
+
+    it('withdraws the notification of a message that expires, but not that of a newer message', async () => {
+      const { push, calls } = createFixture(provider);
+      const quote = new Cell<Quote>({ sequence: 7 });
+      const watched: number[] = [];
+      const conversation = () => ({ quote: (sequence: number) => (watched.push(sequence), quote) });
+      const stop = watchTray({ conversation } as unknown as Client, {
+        list: () => push.listShown(),
+        withdraw: ({ sequence }) => push.dismiss(conversationId, sequence),
+        subscribe: () => () => undefined,
+      });
+      await push.dismiss(conversationId, 6);
+      await nextTurn();
+      assert.deepEqual([watched, calls], [[7], []]);
+      quote.set({ sequence: 7, deleted: true, expired: true });
+      await nextTurn();
+      assert.deepEqual(calls, [REQUESTS[provider].identifier]);
+      stop();
     });
 
     it("dismisses only the open conversation's notification", async () => {

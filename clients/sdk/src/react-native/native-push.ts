@@ -69,7 +69,7 @@ async function retract(expo: NotificationsModule, payload: unknown): Promise<voi
 async function dismiss(
   expo: NotificationsModule,
   target: MessageTarget,
-  sentMs = Infinity,
+  sentMs: number,
 ): Promise<void> {
   const { conversationId, sequence } = target;
   const isNewer = (request: NotificationRequest, dateMs = 0): boolean => {
@@ -130,8 +130,16 @@ export class NativePush implements PushPort {
     };
   }
 
-  dismiss(conversationId: string): Promise<void> {
-    return dismiss(this.#deps.expo, { conversationId });
+  dismiss(conversationId: string, sequence?: number): Promise<void> {
+    return dismiss(this.#deps.expo, { conversationId, ...(sequence && { sequence }) }, -Infinity);
+  }
+
+  /** Omits the notifications that Firebase displayed, which do not name their message. */
+  async listShown(): Promise<readonly Required<MessageTarget>[]> {
+    return (await this.#deps.expo.getPresentedNotificationsAsync()).flatMap(({ request }) => {
+      const { conversationId, sequence } = findTarget(request) ?? {};
+      return conversationId && sequence ? { conversationId, sequence } : [];
+    });
   }
 
   async setBadge(count: number): Promise<void> {

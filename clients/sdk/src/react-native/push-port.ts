@@ -12,7 +12,10 @@ export interface PushPort {
   register(): Promise<PushStatus>;
   /** Reports tapped notifications, including the one that launched the app. Returns an unsubscribe function. */
   listen(open: (target: MessageTarget) => void): () => void;
-  dismiss(conversationId: string): Promise<void>;
+  /** With `sequence`, keeps the notification of a newer message. */
+  dismiss(conversationId: string, sequence?: number): Promise<void>;
+  /** Lists the messages that have a notification, so that the SDK can dismiss it when its message is deleted or expires. */
+  listShown?(): Promise<readonly Required<MessageTarget>[]>;
   setBadge(count: number): Promise<void>;
   /** Shows or removes the notification about unsent messages. */
   setUnsentReminder(isShown: boolean): Promise<void>;

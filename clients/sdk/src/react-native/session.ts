@@ -6,6 +6,7 @@ import type { Transport } from '../connection/transport.ts';
 import { webSocketTransport } from '../connection/websocket.ts';
 import type { E2eePort, EndToEnd } from '../e2ee/e2ee-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
+import { watchTray } from '../internal/timeline/watch-removal.ts';
 import { type MediaFiles, mediaFiles } from '../media/media-files.ts';
 import { type PutPart, putPart } from '../media/put-part.ts';
 import { countBadge, unreadReplies } from '../workspace/unread-replies.ts';
@@ -190,6 +191,11 @@ export class DeviceSession implements NativeSession {
       ...(this.#badgeCountsReplies ? [unreadReplies(client).subscribe(update)] : []),
       client.on('deleted', ({ conversationId }) => {
         push.dismiss(conversationId).catch(() => undefined);
+      }),
+      watchTray(client, {
+        list: async () => (await push.listShown?.()) ?? [],
+        withdraw: ({ conversationId, sequence }) => push.dismiss(conversationId, sequence),
+        subscribe: (fn) => this.foreground.subscribe(fn),
       }),
     ];
     update();

@@ -22,6 +22,8 @@ export interface ResilientStoreEvents {
   onFenced(): void;
   /** True while another tab keeps the cache current, so that this tab skips its writes. */
   isCacheReadOnly?(): boolean | undefined;
+  /** Called after each write to the cache. */
+  onCacheWrite?(puts: readonly StorePut<CacheTable>[]): void;
 }
 
 export class ResilientStore {
@@ -71,6 +73,7 @@ export class ResilientStore {
   async writeCache(puts: readonly StorePut<CacheTable>[]): Promise<void> {
     if (puts.length === 0 || this.#events.isCacheReadOnly?.()) return;
     await this.#attempt(async (port) => port.writeCache(puts, this.#fence));
+    this.#events.onCacheWrite?.(puts);
   }
 
   /** Rejects if data may have been left on the device. */

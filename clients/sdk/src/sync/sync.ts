@@ -75,6 +75,8 @@ export interface SyncHooks {
     readonly sealed: BatchDecryptor | undefined;
     readonly expiry: ExpiryScheduler;
   };
+  /** Called before the write for each message that was deleted, hidden or cleared, or that expired. */
+  onRemoved?(id: ConversationId, message: Message): void;
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;
   /** Called after the write, once it is safe to acknowledge the stored messages to the server. */
@@ -375,6 +377,9 @@ export class Sync {
       restarted.own = held.filter(({ senderUserId }) => senderUserId === me).slice(-OWN_KEPT_MAX);
     }
     puts.push(...messages.getPuts());
+    for (const [id, changed] of messages.changed())
+      for (const message of changed.values())
+        if (message.deleted) this.#hooks.onRemoved?.(id, message);
     weights.push(...messages.sizeDeltas(getMessageSize));
     for (const { conversationId, span } of outcome.trimmed) {
       const pairs = await this.#store.readCache('messages', {
@@ -383,6 +388,7 @@ export class Sync {
       });
       for (const { key, value } of pairs) {
         puts.push({ table: 'messages', key });
+        this.#hooks.onRemoved?.(conversationId, value as Message);
         const bytes = -getMessageSize(value as Message);
         weights.push({ conversationId, sequence: Number(key[1]), timeMs: 0, bytes });
       }

@@ -9,6 +9,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '@parley/react/internal/media/file-kind.ts';
 import { FormattedText } from '@parley/react/internal/markup/formatted-text.tsx';
+import { describeRemoval } from '@parley/react/internal/timeline/row-text.ts';
 import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import '../styles/pages.css';
 
@@ -58,7 +59,7 @@ function MessageContent({ message }: { readonly message: Message | undefined }):
         {strings.savedUnavailable}
       </p>
     );
-  if (message.deleted) return <p className="gone">{strings.messageDeleted}</p>;
+  if (message.deleted) return <p className="gone">{describeRemoval(message)}</p>;
   const content = message.content?.message;
   if (content === undefined) return <p className="gone">{strings.unreadable.preview}</p>;
   const { text, poll, fallback, attachments = [] } = content;

@@ -1,7 +1,7 @@
 /** The user's saved messages. Each row reads its message with the user's current access. */
 import type { SavedMessage } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, useMemo, useRef, useState } from 'react';
+import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useLayout } from '@parley/react/internal/ui/layout.ts';
@@ -72,6 +72,11 @@ function SavedRow({ conversationId, sequence, saveTimeMs }: SavedMessage): React
   const isReadable =
     info.onServer && sequence >= info.first && !(isGroup && info.role === undefined);
   const quote = useStore(isReadable ? conversation.quote(sequence) : undefined);
+  const saved = useUserData()?.data.saved;
+  const shouldRemove = !useIsReadOnly() && quote?.expired === true;
+  useEffect(() => {
+    if (shouldRemove) saved?.set(conversationId, sequence, false);
+  }, [saved, conversationId, sequence, shouldRemove]);
   const sender = useName(quote?.sender);
   const senderName =
     quote?.sender === client.me.get().userId ? strings.youName : isGroup && getFirstName(sender);
@@ -115,7 +120,7 @@ function SavedRow({ conversationId, sequence, saveTimeMs }: SavedMessage): React
             <bdi>{senderName}</bdi>:{' '}
           </>
         )}
-        {quote?.key === undefined ? (
+        {quote === undefined || (quote.key === undefined && !quote.deleted) ? (
           <i data-pending={isReadable}>{strings.savedUnavailable}</i>
         ) : (
           <QuoteText quote={quote} />

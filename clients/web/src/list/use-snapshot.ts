@@ -8,7 +8,7 @@ import { serializeElement, type CaptureMode } from './serialize-element.ts';
 import { clearSnapshotText, saveSnapshot } from './save-snapshot.ts';
 import type { SerializedNode } from './snapshot.ts';
 
-/** This interval also limits how long deleted or expired text can remain in the snapshot. */
+/** This interval also limits how long deleted text can remain in the snapshot. */
 const KEEP_EVERY_MS = 10_000;
 
 /** Transient elements: presence, statuses, typing indicators, calls, connection status, and open menus and dialogs. */
@@ -49,7 +49,7 @@ function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNo
     return undefined;
   const getCaptureMode = (element: Element): CaptureMode => {
     if (element.matches(FLEETING) || isBelowFold(element)) return 'none';
-    return element.matches(TEXT_SELECTOR) && isEncrypted(element, client) ? 'empty' : 'whole';
+    return element.matches(TEXT_SELECTOR) && isPrivate(element, client) ? 'empty' : 'whole';
   };
   return [...region.children].flatMap((part) => {
     const drawn = serializeElement(part, getCaptureMode);
@@ -57,9 +57,12 @@ function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNo
   });
 }
 
-function isEncrypted(element: Element, client: Client): boolean {
+/** A closed page cannot remove a disappearing message on time. Under a timer, that includes unsent messages and edits. */
+function isPrivate(element: Element, client: Client): boolean {
   const id = element.closest<HTMLElement>('.list-row')?.dataset['conversation'];
-  return id !== undefined && client.conversation(id).info.get().encrypted;
+  if (id === undefined) return false;
+  const { encrypted, messageTimerMs } = client.conversation(id).info.get();
+  return encrypted || element.matches(messageTimerMs > 0 ? '.preview' : '[data-expires]');
 }
 
 /** Returns true if a row is below the fold at the current screen size. */

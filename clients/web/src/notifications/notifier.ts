@@ -6,6 +6,7 @@ import {
   openNotifications,
   saveNotificationLanguage,
 } from '@parley/sdk';
+import { watchTray } from '@parley/sdk/internal';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/ui/attention.ts';
@@ -25,12 +26,14 @@ import { loadReminderText } from './reminder-text.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';
 import { getNotificationIcon, useWorkerState } from './worker-state.ts';
+import { workerTray } from './worker-tray.ts';
 
 export function Notifier(): null {
   const client = useClient();
   usePush(client);
   useWorkerState();
   useCloseOnOpen();
+  useEffect(() => watchTray(client, workerTray), [client]);
   useEffect(() => {
     const watchers = new Map<string, () => void>();
     const notifications = openNotifications(client, {

@@ -11,6 +11,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { divideClusters } from '@parley/sdk/markup';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
+import { describeRemoval } from '@parley/react/internal/timeline/row-text.ts';
 import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName } from '../excerpts/message-item.tsx';
@@ -104,7 +105,7 @@ function WholeResult({ hit, onOpen }: ResultProps): ReactNode {
       >
         <div className="text" dir={getTextDirection(start === -1 ? snippet : text)}>
           {start !== -1 && divideClusters(text.slice(0, start))}
-          {quote?.deleted ? strings.messageDeleted : <HighlightedSnippet hit={hit} />}
+          {quote?.deleted ? describeRemoval(quote) : <HighlightedSnippet hit={hit} />}
           {start !== -1 && divideClusters(text.slice(start + snippet.length))}
         </div>
       </MessageItem>

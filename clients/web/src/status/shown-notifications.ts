@@ -15,12 +15,16 @@ export async function closeNotifications(tag = '', kept: readonly unknown[] = []
       notification.close();
       pageNotifications.delete(notification.tag);
     }
-  if (!('serviceWorker' in navigator)) return;
+  for (const notification of await listWorkerNotifications(tag))
+    if (!kept.includes(notification.data)) notification.close();
+}
+
+export async function listWorkerNotifications(tag: string): Promise<readonly Notification[]> {
   try {
     const registration = await navigator.serviceWorker.getRegistration();
-    for (const notification of (await registration?.getNotifications({ tag })) ?? [])
-      if (!kept.includes(notification.data)) notification.close();
+    return (await registration?.getNotifications({ tag })) ?? [];
   } catch {
-    // Some browsers support service workers but not notifications.
+    // Service workers need TLS, and some browsers support them but not notifications.
+    return [];
   }
 }

@@ -110,7 +110,7 @@ worker.addEventListener('message', ({ data, source }) => {
 });
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
-  e.waitUntil(openConversation(String(e.notification.data ?? '')));
+  e.waitUntil(openConversation(String(e.notification.data ?? '').replace(/#.*/, '')));
 });
 
 /** Pushes take effect in order, so that a retraction cannot overtake a message that is being decrypted. */
@@ -166,13 +166,19 @@ async function handlePush(payload: PushPayload, text: Promise<NotificationText>)
         : (body ?? (title === undefined ? getText('pushedMessage') : '')),
     tag,
     icon: (await readState<string>('/icon')) ?? '/icon-192.png',
-    data: payload.thread === 1 ? `${conversationId}/${payload.sequence}` : (conversationId ?? ''),
+    data: formatTarget(payload),
     silent: quiet === true,
     // Without this, a notification that replaces another one does not play a sound.
     renotify: quiet !== true,
     ...(kind === 'call' &&
       quiet !== true && { requireInteraction: true, vibrate: [800, 400, 800, 400, 800] }),
   });
+}
+
+/** A click opens the part before `#`. The page reads the sequence, in notifications/worker-tray.ts. */
+function formatTarget({ conversationId = '', sequence, thread }: PushPayload): string {
+  if (conversationId === '' || sequence === undefined) return conversationId;
+  return `${conversationId}${thread === 1 ? '/' : '#'}${sequence}`;
 }
 
 /** A connected page then replaces the badge with its own count, which is newer and more complete. */
