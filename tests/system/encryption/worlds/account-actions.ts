@@ -192,9 +192,16 @@ export const ACCOUNT_ACTIONS = {
     await world.server.admin.enableUser({ user: person.userId });
     await signInEverywhere(world, person);
   }),
-  eraseUser: erase(({ server }, { userId }, messages) =>
-    server.admin.eraseUser({ user: userId, messages }),
-  ),
+  eraseUser: erase(async (world, { name, userId }, messages) => {
+    const { admin } = world.server;
+    if (!messages || world.chance(0.7)) return admin.eraseUser({ user: userId, messages });
+    world.note('as a spammer');
+    const { model } = world;
+    model.chats = model.chats.filter(
+      ({ kind, founders }) => kind !== 'group' || founders[0] !== name,
+    );
+    return admin.removeSpammer({ user: userId });
+  }),
   deleteAccount: erase(async (world, person, hasMessages) => {
     const { auth } = await world.useDevice(person);
     await auth.deleteAccount({

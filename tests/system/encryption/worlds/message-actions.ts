@@ -1,4 +1,5 @@
 /** Actions on messages, and on a member's own view of a conversation. */
+import assert from 'node:assert/strict';
 import { type MessageRef, openThread } from '@parley/sdk';
 import type { ActionName } from '../../../../clients/sdk/test/conversation-actions.ts';
 import { waitFor } from '../../../../core/testing/wait-for.ts';
@@ -14,7 +15,7 @@ import {
   senders,
 } from './action.ts';
 import { type Chat, listReadable, type ModelMessage, recordDeletion } from './chat-model.ts';
-import { waitUntilSent } from './world.ts';
+import { type World, waitUntilSent } from './world.ts';
 
 interface OwnState {
   readonly historyFrom?: number;
@@ -53,9 +54,16 @@ async function waitForOwnState(
   }, `the server to store what ${device.name} hid in ${chat.label}`);
 }
 
+async function expectBackendRejected({ server }: World, { id }: Chat): Promise<void> {
+  const request = { conversation: `parley:${id}`, text: 'from the backend' };
+  const { json } = await server.backend.request('POST messages', request);
+  assert.equal(json.reason, 'ENCRYPTION_MISMATCH', JSON.stringify(json));
+}
+
 export const MESSAGE_ACTIONS = {
   /** Sometimes two members send at once, so that their commits compete. */
   send: inChat(senders, async (world, chat, name, state) => {
+    if (world.chance(0.3) && chat.kind === 'backend') await expectBackendRejected(world, chat);
     const other = world.chance(0.3) ? world.pick(world.listSenders(chat, state)) : undefined;
     const actors = [];
     for (const each of new Set([name, other ?? name]))
