@@ -14,12 +14,29 @@ function byPerson(
   run: (world: World, person: Person) => Promise<unknown>,
 ): Action {
   return async (world) => {
-    const person = world.pick(world.people.filter((each) => isAllowed(each, world)));
+    const allowed = world.people.filter((each) => isAllowed(each, world));
+    const subject = allowed.find(({ name }) => name === world.subject);
+    const person = subject && world.chance(0.6) ? subject : world.pick(allowed);
     if (person === undefined) return false;
     world.note(person.name);
+    const known = new Set(person.devices);
     await run(world, person);
+    const added = person.devices.find((device) => !known.has(device));
+    if (added && world.chance(0.6)) await tryNewDevice(world, person, added);
     return true;
   };
+}
+
+/** A later commit can hide that a new device lacks a key, so some devices are checked at once. */
+async function tryNewDevice(world: World, { name }: Person, device: WorldDevice): Promise<void> {
+  for (const chat of world.model.chats) {
+    if (!chat.members.has(name)) continue;
+    const senders = world.listSenders(chat, await world.fetchState(chat));
+    const other = world.pick(senders.filter((each) => each !== name));
+    if (other !== undefined) await world.send(chat, await world.getActor(chat, other));
+    await world.checkHistory(chat, name, device);
+    if (senders.includes(name)) await world.send(chat, await world.getActor(chat, name, device));
+  }
 }
 
 const anyone = (): boolean => true;

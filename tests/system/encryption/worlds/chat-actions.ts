@@ -255,6 +255,7 @@ export const CHAT_ACTIONS = {
     async ({ world, chat, state, conversation }, { name, userId }) => {
       world.note(name);
       await conversation.members.add([userId]);
+      world.subject = name;
       recordJoin(chat, name, state.settings?.history === 'all');
     },
   ),
@@ -268,6 +269,7 @@ export const CHAT_ACTIONS = {
       const device = await world.useDevice(person);
       world.note(device.name);
       await device.client.join(link);
+      world.subject = person.name;
       recordJoin(chat, person.name, state.settings?.history === 'all');
     },
   ),

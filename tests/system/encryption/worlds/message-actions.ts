@@ -111,6 +111,7 @@ export const MESSAGE_ACTIONS = {
   clearHistory: byMember(anyMember, async (scene) => {
     const { head } = scene.conversation.info.get();
     scene.conversation.clear();
+    scene.world.subject = scene.person.name;
     await waitForOwnState(scene, ({ historyFrom = 1 }) => historyFrom > head);
     for (const { readers } of scene.chat.messages) readers.delete(scene.person.name);
   }),

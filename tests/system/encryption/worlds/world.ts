@@ -55,6 +55,8 @@ export class World {
   readonly steps: string[] = [];
   people: Person[] = [];
   model: Model = { chats: [], blocks: [] };
+  /** The last user who joined or cleared a conversation. Account actions prefer this user, who cannot see all of its rows. */
+  subject: string | undefined;
   readonly lostKeys: Set<string> = new Set();
   readonly #random: { unit(): number };
   readonly #devices: WorldDevice[] = [];
