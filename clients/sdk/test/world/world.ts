@@ -177,14 +177,18 @@ export class World {
     body: Body = { message: { text: { body: `${this.nextNumber()}` } } },
     expireAfterMs?: number,
   ): Promise<number | undefined> {
+    const { user, deviceId } = device.parts;
+    const predictRejection = (): string | undefined => {
+      const log = this.server.logs.get(id);
+      return log && findRejection(log, user, 'message');
+    };
+    const before = predictRejection();
     try {
       const sequence = await device.send(id, body, expireAfterMs);
       this.sent.set(`${id} ${sequence}`, body);
       return sequence;
     } catch (error) {
-      const { user, deviceId } = device.parts;
-      const log = this.server.logs.get(id);
-      if (log === undefined || findRejection(log, user, 'message') !== getReason(error))
+      if (![before, predictRejection()].includes(getReason(error)))
         this.outcome.faults.push(
           `${deviceId} cannot send to ${id}: ${getReason(error)} (${String(error)})`,
         );
