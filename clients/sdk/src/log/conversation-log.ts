@@ -475,9 +475,7 @@ export class ConversationLog {
     this.head = Math.max(this.head, message.sequence);
     this.ranges = addSpan(this.ranges, { from: message.sequence, through: message.sequence });
     if (isThreadOnly(committed.content)) return;
-    const last = this.resource.lastMessage;
-    if (last === undefined || last.sequence <= message.sequence)
-      this.resource = { ...this.resource, lastMessage: pickNewer(last, message) };
+    this.#offerPreview(message);
   }
 
   /**

@@ -27,8 +27,9 @@ export function pickNewer(held: Message | undefined, incoming: Message): Message
   // Learning that a message is lost does not change its version.
   const isNowLost = step === 0 && incoming.content?.sealed?.lost && held.content?.sealed;
   // The sender's own copy has only a guess of the timer that the server applied.
+  const { message } = incoming.content ?? {};
   const isRetimed =
-    step === 0 && incoming.content?.message?.expireAfterMs !== held.content?.message?.expireAfterMs;
+    step === 0 && message && message.expireAfterMs !== held.content?.message?.expireAfterMs;
   const picked = step > 0 || isNowLost || isRetimed ? incoming : held;
   // An erased row does not reveal why it was erased.
   const isExpired = !picked.expired && (held.expired || incoming.expired);

@@ -114,12 +114,12 @@ export class CachePages {
   }
 
   /** Returns the newest pages that may have expired messages, as many as fit in one transaction. */
-  findDue(nowMs: number): PageSpan[] {
+  findDue(nowMs: number): (PageSpan & { readonly isFromEarlierRelease: boolean })[] {
     const due = [...this.#pages.values()].filter(({ dueMs }) => dueMs <= nowMs);
     return due
       .sort((a, b) => b.timeMs - a.timeMs)
       .slice(0, DUE_MAX)
-      .map(toPageSpan);
+      .map((page) => ({ ...toPageSpan(page), isFromEarlierRelease: page.dueMs === 0 }));
   }
 
   /** Records the next expiry time of a page that was scanned. Returns the page's record. */

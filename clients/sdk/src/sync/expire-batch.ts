@@ -39,12 +39,32 @@ export function expireBatch(
       (expired.get(id) ?? expired.set(id, []).get(id))?.push(sequence);
       recordErased(outcome, id, sequence, message);
     }
-    if (log && last)
-      log.resource = { ...log.resource, lastMessage: applyExpiry(last, context.nowMs) };
+    const lastMessage = last && applyExpiry(last, context.nowMs);
+    if (log && lastMessage && lastMessage !== last) log.resource = { ...log.resource, lastMessage };
   }
   const arrived = outcome.arrived.filter(({ message }) => getExpireTimeMs(message) > context.nowMs);
   outcome.arrived.splice(0, Infinity, ...arrived);
   return expired;
+}
+
+/**
+ * Earlier releases stored an expired message as a deleted one, and the server does not send it again. In a conversation with
+ * a timer, their placeholders are therefore all treated as expired.
+ */
+export function relabelOldTombstones(
+  log: ConversationLog,
+  held: readonly Message[],
+  messages: Messages,
+): boolean {
+  const { messageTimerMs, lastMessage } = log.resource;
+  const old = held.filter(({ deleted, expired }) => messageTimerMs && deleted && !expired);
+  for (const message of old) {
+    const relabeled = { ...message, expired: true };
+    messages.set(message.sequence, relabeled);
+    if (lastMessage?.sequence === message.sequence)
+      log.resource = { ...log.resource, lastMessage: relabeled };
+  }
+  return old.length > 0;
 }
 
 /** The server's next summary replaces this estimate. */

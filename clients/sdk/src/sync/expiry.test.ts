@@ -68,6 +68,18 @@ async function isStored(store: StorePort, text: string): Promise<boolean> {
   return JSON.stringify(tables).includes(text);
 }
 
+/** Stops the client, and leaves its page records as earlier releases wrote them. */
+async function downgrade({ client, store }: TestDevice): Promise<void> {
+  await client.stop();
+  await store.open();
+  const pages = (await store.readCache('pages', under())).map(({ key, value }) => ({
+    table: 'pages' as const,
+    key,
+    value: { ...(value as object), dueMs: undefined },
+  }));
+  await store.writeCache(pages, await store.claim());
+}
+
 function getListRow(client: Client): [preview: string | undefined, unread: number | undefined] {
   const [row] = client.conversations({ filter: 'all' }).get().rows;
   return [row?.last?.text, row?.unread];
@@ -115,15 +127,8 @@ for (const isEncrypted of [false, true])
       chat.post(SECRET, { expireAfterMs: LIFE_MS });
       chat.post('bye');
       await chat.goOffline();
-      await before.client.stop();
+      await downgrade(before);
       const { store } = before;
-      await store.open();
-      const pages = (await store.readCache('pages', under())).map(({ key, value }) => ({
-        table: 'pages' as const,
-        key,
-        value: { ...(value as object), dueMs: undefined },
-      }));
-      await store.writeCache(pages, await store.claim());
       assert.ok(await isStored(store, SECRET));
       before.host.jumpClock(LIFE_MS);
       await chat.start(before);
@@ -227,6 +232,36 @@ describe('a disappearing message', () => {
     await ana.host.advance(LIFE_MS);
     assert.deepEqual(getListRow(ana.client), [undefined, 0]);
     assert.equal(await isStored(ana.store, SECRET), false);
+  });
+
+  it('is not counted forever by a server that has too many to track', async () => {
+    const chat = new Chat(false);
+    const from = chat.post(SECRET);
+    // The fake server counts every erased message.
+    chat.server.append(chat.log, BO, { trim: { from, through: from, deleted: true } });
+    const ana = await chat.start();
+    assert.deepEqual(getListRow(ana.client), [undefined, 1]);
+    ana.client.direct(BO).timeline();
+    await chat.advance(300);
+    assert.deepEqual(getListRow(ana.client), [undefined, 0]);
+  });
+
+  it('loses the placeholder that an earlier release stored, if the chat has a timer', async () => {
+    const chat = new Chat(false);
+    const before = await chat.start();
+    const sequence = chat.post(SECRET);
+    const timeline = before.client.direct(BO).timeline();
+    await chat.advance(300);
+    chat.append({ delete: { target: { sequence } } });
+    const resource = { ...chat.log.getResource(ANA), messageTimerMs: LIFE_MS };
+    chat.server.pushToUser(ANA, { conversations: { items: [resource] } });
+    await chat.goOffline();
+    assert.deepEqual(getTexts(timeline), ['(deleted)']);
+    await downgrade(before);
+    const { client } = await chat.start(before);
+    const reopened = client.direct(BO).timeline();
+    await chat.advance(100);
+    assert.deepEqual([getTexts(reopened), getListRow(client)[0]], [[], undefined]);
   });
 
   it('takes along an edit that was written offline and rejected', async () => {

@@ -16,7 +16,7 @@ import type {
 import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { getExpireTimeMs } from '../log/expiry.ts';
 import { getThreadFields } from '../log/thread-summary.ts';
-import { expireBatch } from './expire-batch.ts';
+import { expireBatch, relabelOldTombstones } from './expire-batch.ts';
 import { CLOCK_ERROR_MS, type ExpiryScheduler } from './expiry-scheduler.ts';
 import { pickChecks } from './pick-checks.ts';
 import type { HostPort } from '../host.ts';
@@ -315,13 +315,15 @@ export class Sync {
     const { expiry } = this.#hooks.client;
     const nowMs = expiry.nowMs();
     const pages = this.#pages.findDue(nowMs);
-    for (const { conversationId, span } of pages) {
+    for (const { conversationId, span, isFromEarlierRelease } of pages) {
       const range = { from: [conversationId, span.from], through: [conversationId, span.through] };
       const pairs = await this.#store.readCache('messages', range);
       const held = pairs.map(({ value }) => value as Message);
       for (const message of held) messages.addCached(conversationId, message);
       const due = held.filter((message) => getExpireTimeMs(message) <= nowMs);
-      if (due.length > 0) outcome.touched.add(conversationId);
+      const log = isFromEarlierRelease ? this.machine.logs.get(conversationId) : undefined;
+      const isRelabeled = log && relabelOldTombstones(log, held, messages.of(conversationId));
+      if (due.length > 0 || isRelabeled) outcome.touched.add(conversationId);
       const sequences = due.flatMap((message) => getThreadFields(message).threadRoot ?? []);
       await this.#read({ conversationId, sequences }, messages);
     }

@@ -59,6 +59,7 @@ export class WindowTimeline implements AttachedTimeline {
   #belowCount = 0;
   /** Incremented for each hidden message, so that paging can detect a page of hidden messages. */
   #hiddenCount = 0;
+  #lastExpired: Sequence = 0;
   #loading: Loading | undefined;
   #failure: Reason | undefined;
   #newFrom: Sequence | undefined;
@@ -196,7 +197,22 @@ export class WindowTimeline implements AttachedTimeline {
   }
 
   refresh(): void {
-    if (!this.#isClosed) this.#state.set(this.#compute());
+    if (this.#isClosed) return;
+    this.#state.set(this.#compute());
+    this.#skipExpired();
+  }
+
+  /** The server stops counting only so many expired messages, and the rest have no row that the user could read. */
+  #skipExpired(): void {
+    const log = this.#context.getLog(this.#owner.id);
+    if (!log || !this.#isAtEnd || this.#loading || log.resource.me?.markedUnread) return;
+    const { readThrough } = log.unread;
+    if (this.#lastExpired <= readThrough || unreadCount(log.unread).messages === 0) return;
+    const isNothingToRead =
+      this.#from <= Math.max(readThrough + 1, log.first) &&
+      this.#findHoles().every(({ through }) => through <= readThrough) &&
+      this.#getNewestSequence() <= readThrough;
+    if (isNothingToRead) this.#context.markRead(log.id, this.#lastExpired);
   }
 
   /** Called on reconnect. Retries anything that failed while offline. */
@@ -507,6 +523,7 @@ export class WindowTimeline implements AttachedTimeline {
     const newer = pickNewer(this.#messages.get(message.sequence), message);
     if (this.#isHidden(newer)) {
       this.#hiddenCount += 1;
+      if (newer.expired) this.#lastExpired = Math.max(this.#lastExpired, newer.sequence);
       this.#messages.delete(message.sequence);
     } else this.#messages.set(message.sequence, newer);
   }
