@@ -268,6 +268,7 @@ describe('Messages.Search', () => {
         media: [],
         highlights: [{ offset: 4, length: 7 }],
         channelName: '',
+        expireTimeMs: 0,
       },
     ]);
   });

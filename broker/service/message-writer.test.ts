@@ -98,6 +98,7 @@ describe('message pages from the hand-written encoder', () => {
     const overlays = [
       { rest: buildReactions(['é', 9]) },
       { deleted: true },
+      { deleted: true, changeTimeMs: 2 ** 50 },
       { editCount: 1, editTimeMs: 5 },
       { thread },
     ].map((changes) => encodeOverlay({ ...NO_OVERLAY, changeSequence: 9, ...changes }));
@@ -111,9 +112,10 @@ describe('message pages from the hand-written encoder', () => {
           const current = { ...createCurrentRow(2, 'text', { flags }), overlay };
           current.row[ROW_AT.bodyKind] = kind;
           current.row[ROW_AT.target] = flags & ROW_FLAG.threadOnly ? 1 : 0;
-          const message = renderMessage(READER, current);
+          const reader = { ...READER, keptMs: 1_000 };
+          const message = renderMessage(reader, current);
           assert.deepEqual(
-            pages.toJson(encodeMessages(1, READER, [current], new Uint8Array(0))),
+            pages.toJson(encodeMessages(1, reader, [current], new Uint8Array(0))),
             pages.toJson({ messages: [message] }),
           );
           for (const name of Object.keys(getCodec(MessageSchema).toJson(message)))

@@ -51,7 +51,8 @@ import { getExpireTimeMs } from './log/expiry.ts';
 import { Markers } from './local/markers.ts';
 import type { MessageBatch } from './log/message-batch.ts';
 import { MySettings } from './local/my-settings.ts';
-import { Outbox } from './outbox/outbox.ts';
+import { createOutbox } from './create-outbox.ts';
+import type { Outbox } from './outbox/outbox.ts';
 import { CurrentUser } from './people/current-user.ts';
 import { type LocalGroup, LocalState } from './local/local-state.ts';
 import { MarkedUnread } from './views/marked-unread.ts';
@@ -62,7 +63,6 @@ import { FirstScreenCache } from './storage/first-screen-cache.ts';
 import { memoryStore } from './storage/memory.ts';
 import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
-import { createTransmitter } from './outbox/transmit.ts';
 import { resolveTransports } from './connection/transports.ts';
 import type { LeaderProxy, TabGroup } from './tabs/tabs-port.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
@@ -795,46 +795,7 @@ export class Engine implements ViewContext {
   }
 
   #createOutbox(former: Pick<Outbox, 'refs'> | undefined): Outbox {
-    const outbox: Outbox = new Outbox({
-      former,
-      store: this.#store,
-      host: this.host,
-      content: this.#sealed ?? this.#plain,
-      files: this.#options.media?.connect(this),
-      hooks: {
-        server: this.connection,
-        request: createTransmitter(this.connection, this.#directs, () =>
-          this.account.features.get(),
-        ),
-        me: () => ({ userId: this.me(), deviceId: this.account.deviceId }),
-        committed: (settled, message, done) =>
-          this.#sync.push({
-            is: 'committed',
-            conversationId: settled.entry.conversationId,
-            ...(message === undefined ? {} : { message }),
-            done,
-          }),
-        cached: (id) => {
-          this.tabs?.leader?.onOutboxChange();
-          this.#views.onSendCached(id);
-        },
-        failed: ({ conversationId, key }, { reason, metadata }) =>
-          this.#events.emit('failed', {
-            conversationId,
-            key,
-            reason,
-            ...(metadata && { metadata }),
-          }),
-        changed: (id, settled) => {
-          this.tabs?.leader?.onOutboxChange(settled);
-          this.#views.onOutboxChange(id, settled);
-        },
-        compare: (id, keys) => this.history.reconcile(id, keys),
-        // During a promotion, the follower fills a second outbox, which stores its own entries.
-        getDelegate: () => (outbox === this.outbox ? this.#proxy?.outbox : undefined),
-      },
-    });
-    return outbox;
+    return createOutbox(this.#getInternals(), this.#sealed ?? this.#plain, former);
   }
 
   watch(conversation: object, by: 1 | -1): void {

@@ -78,13 +78,15 @@ describe('disappearing messages', () => {
       await bo.client.stop();
       const regretted = chat.send({ text: { body: 'oops' } });
       await regretted.accepted;
-      await chat.remove(regretted.key, 'everyone').accepted;
+      await chat.remove(regretted.key, 'all').accepted;
       await chat.update({ messageTimerMs: 1_000 });
       const { sequence } = await chat.send({ text: { body: 'secret' } }).accepted;
       await see(mine, ['hello', '(deleted)']);
       await waitFor(async () => {
         const request = { conversationId: chat.id, sequence };
-        const { messages = [] } = await ana.client.call('Messages.List', request);
+        const { messages = [] } = (await ana.client.call('Messages.List', request)) as {
+          messages?: { expired?: boolean }[];
+        };
         return messages[0]?.expired === true;
       }, 'the server to erase the message');
       await bo.client.start();
@@ -101,7 +103,7 @@ describe('disappearing messages', () => {
       search.subscribe(() => undefined);
       await waitFor(() => search.get().hits.length === 1, 'the hit');
       assert.equal(search.get().hits[0]?.expireTimeMs, timeMs + HOUR_MS);
-      await chat.remove(found.key, 'everyone').accepted;
+      await chat.remove(found.key, 'all').accepted;
       await waitFor(() => search.get().hits.length === 0, 'the hit to go');
     });
   }

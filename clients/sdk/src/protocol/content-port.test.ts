@@ -33,6 +33,7 @@ class SlowEncryption implements EncryptedConversations {
 
   start(): void {}
   online(): void {}
+  async expire(): Promise<void> {}
   open(): undefined {}
   intercept(): undefined {}
   info(): undefined {}
