@@ -77,7 +77,7 @@ describe('end-to-end encryption', () => {
     assert.deepEqual(fixture.getKinds(), ['commit', 'app']);
   });
 
-  it('restores everything with the recovery code, until a device that knows it is removed', async () => {
+  it('restores everything with the recovery code, even after the device that created it is removed', async () => {
     const fixture = new E2eeFixture();
     const [ana] = [
       await fixture.startReadyDevice(ANA, 'a1'),
@@ -91,9 +91,10 @@ describe('end-to-end encryption', () => {
     await phone.e2ee.recover(code);
     assert.deepEqual(await readTexts(phone), ['Hello']);
     await phone.e2ee.changeKeys(['a1']);
-    assert.equal(phone.e2ee.state.get().hasRecovery, false);
+    assert.equal(phone.e2ee.state.get().hasRecovery, true);
     const late = await fixture.startDevice(ANA, 'a3');
-    await assert.rejects(late.e2ee.recover(code), { reason: 'BAD_FIELD' });
+    await late.e2ee.recover(code);
+    assert.deepEqual(await readTexts(late), ['Hello']);
   });
 
   it('continues with new keys after a reset, and notifies other users so that they verify again', async () => {
