@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { COMMAND_KIND, NO_ID, SEND_FLAG, type Command } from '../../core/commands/command.ts';
+import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../core/commands/command.ts';
 import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { BODY_KIND } from '../../core/commands/row.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -34,7 +34,9 @@ const HEADER = { timeMs: 0, key: GROUP, caller: ANA };
 async function createGroup() {
   const node = await TestNode.create();
   let gateway = node.connectGateway();
-  const submit = async (...commands: (Command | Uint8Array)[]): Promise<void> => {
+  const submit = async (
+    ...commands: (Parameters<typeof encodeCommand>[0] | Uint8Array)[]
+  ): Promise<void> => {
     for (const each of commands)
       gateway.command(each instanceof Uint8Array ? each : encodeCommand(each));
     await node.time.settle();
