@@ -1,8 +1,8 @@
-/** Adds the shared catalog to the browser builds. */
+/** Prepares the catalogs for the browser builds. */
 import { globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Plugin } from 'vite';
-import { compileCatalog } from '../../core/portable/i18n/catalog.ts';
+import { compileCatalog, parseCatalog } from '../../core/portable/i18n/catalog.ts';
 import { readMessages, ROOT, type Section, SECTIONS, SHARED_FOLDER } from './read-messages.ts';
 
 /** Completes each imported catalog with its shared section, so that sharing adds no request and no unused message. */
@@ -18,6 +18,25 @@ export function addSharedMessages(): Plugin {
         this.addWatchFile(join(ROOT, SHARED_FOLDER, basename(id)));
         return JSON.stringify(sortByText(readMessages(section, basename(id, '.json'))));
       },
+    },
+  };
+}
+
+/** Parses the catalogs during the build, and leaves out the ICU parser, which is much larger than its output. */
+export function parseMessages(): Plugin {
+  const parser = '@formatjs/icu-messageformat-parser';
+  return {
+    name: 'parley:parse-messages',
+    enforce: 'pre',
+    resolveId: {
+      filter: { id: new RegExp(`^${parser}$`) },
+      handler(_id, importer) {
+        return this.resolve(`${parser}/no-parser.js`, importer);
+      },
+    },
+    transform: {
+      filter: { id: /\/i18n\/(?:messages|console)\/[\w-]+\.json$/ },
+      handler: (code) => JSON.stringify(parseCatalog(JSON.parse(code))),
     },
   };
 }

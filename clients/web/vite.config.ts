@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import { build, defineConfig, type Plugin } from 'vite';
-import { addSharedMessages, pickStrings } from '../i18n/bundle-messages.ts';
+import { addSharedMessages, parseMessages, pickStrings } from '../i18n/bundle-messages.ts';
 import { CSS_TARGET } from '../react/css-target.ts';
 import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 
@@ -25,6 +25,7 @@ export default defineConfig({
   plugins: [
     react(),
     addSharedMessages(),
+    parseMessages(),
     preloadFont(),
     listFiles(),
     bundleDecryptor(),

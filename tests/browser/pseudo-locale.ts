@@ -103,14 +103,12 @@ export class PseudoLocale {
   }
 }
 
-function markMessage(_key: string, value: unknown): unknown {
+function markMessage(this: { readonly type?: unknown }, _key: string, value: unknown): unknown {
   // Some entries are language tags.
   if (typeof value !== 'string' || value === 'en') return value;
-  // Braces alternate between text and ICU syntax.
-  return value
-    .split(/([{}])/)
-    .map((part, i) => (i % 4 === 0 ? part.replace(/[a-z]+/gi, '$&\u2063') : part))
-    .join('');
+  // In a parsed message, only the elements of type 0 are text.
+  const isSyntax = typeof this.type === 'number' && this.type !== 0;
+  return isSyntax ? value : value.replace(/[a-z]+/gi, '$&\u2063');
 }
 
 /** Runs in the page. */

@@ -8,6 +8,11 @@ interface Grammar {
   readonly grammar?: Partial<Record<'comma' | 'and' | 'youObject' | 'youIndirect', string>>;
 }
 
+/** A message that a build has parsed, so that the page needs no parser. */
+interface ParsedMessage {
+  readonly $parsed: ReturnType<IntlMessageFormat['getAst']>;
+}
+
 /** The parameters in which callers pass `strings.you` for the reader. */
 const PERSON = /\b(?:by|who)\b/;
 
@@ -38,15 +43,13 @@ export function compileCatalog(language: string, catalog: object, reader?: strin
   const compile = (key: string, value: unknown): [string, unknown] => {
     if (!value) return [parseKey(key)[0], undefined];
     if (Array.isArray(value)) return [key, value.map((item) => compile('', item)[1])];
-    if (typeof value !== 'string')
+    if (typeof value !== 'string' && !isParsed(value))
       return [key, Object.fromEntries(Object.entries(value).map((entry) => compile(...entry)))];
-    if (!key.includes('(') && !value.includes("'")) return [key, value];
+    if (typeof value === 'string' && isPlain(key, value)) return [key, value];
     const [name, ...parameters] = parseKey(key);
     let message: IntlMessageFormat | undefined;
     const format = (...args: unknown[]): unknown => {
-      message ??= new IntlMessageFormat(value, `${language}-u-nu-latn`, undefined, {
-        ignoreTag: true,
-      });
+      message ??= createFormat(isParsed(value) ? value.$parsed : value, language);
       const translate = (item: unknown): unknown =>
         Array.isArray(item)
           ? item.map(translate)
@@ -68,6 +71,32 @@ export function compileCatalog(language: string, catalog: object, reader?: strin
     return [name, parameters.length > 0 ? format : format()];
   };
   return compile('', catalog)[1] as object;
+}
+
+/** Returns a catalog that `compileCatalog` can use without the ICU parser. */
+export function parseCatalog(value: unknown, key = ''): unknown {
+  if (Array.isArray(value)) return value.map((item) => parseCatalog(item));
+  if (isGroup(value))
+    return Object.fromEntries(
+      Object.entries(value).map(([name, member]) => [name, parseCatalog(member, name)]),
+    );
+  if (typeof value !== 'string' || value === '' || isPlain(key, value)) return value;
+  return { $parsed: createFormat(value, 'en').getAst() } satisfies ParsedMessage;
+}
+
+export function isParsed(value: unknown): value is ParsedMessage {
+  return isGroup(value) && '$parsed' in value;
+}
+
+function isPlain(key: string, text: string): boolean {
+  return !key.includes('(') && !text.includes("'");
+}
+
+function createFormat(
+  message: string | ParsedMessage['$parsed'],
+  language: string,
+): IntlMessageFormat {
+  return new IntlMessageFormat(message, `${language}-u-nu-latn`, undefined, { ignoreTag: true });
 }
 
 /** Returns the placeholders of one parameter, by the suffix of their names. */

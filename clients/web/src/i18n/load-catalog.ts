@@ -1,4 +1,4 @@
-import { compileCatalog, compileWithEnglish } from '@parley/sdk/portable/i18n/catalog';
+import { compileCatalog, compileWithEnglish, isParsed } from '@parley/sdk/portable/i18n/catalog';
 
 /** The languages that this page has downloaded. */
 export const loadedLanguages = new Set<string>();
@@ -20,6 +20,6 @@ export async function loadCatalog(
 }
 
 function countMessages(value: unknown): number {
-  if (typeof value !== 'object' || value === null) return value ? 1 : 0;
+  if (typeof value !== 'object' || value === null || isParsed(value)) return value ? 1 : 0;
   return Object.values(value).reduce<number>((sum, member) => sum + countMessages(member), 0);
 }
