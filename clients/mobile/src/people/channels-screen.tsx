@@ -4,6 +4,7 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import { useCallback, useState } from 'react';
 import { FlatList } from 'react-native';
 import { Avatar } from '../account/avatar.tsx';
+import { divertInvitation } from '../account/incoming-links.ts';
 import { strings } from '../i18n/strings.ts';
 import { openChat, type ScreenProps, useRoutes } from '../routes.ts';
 import { Label } from '../ui/controls.tsx';
@@ -33,7 +34,12 @@ export function ChannelsScreen({ navigation }: ScreenProps<'channels'>) {
   return (
     <Screen>
       <Header title={strings.browseChannels} onBack={navigation.goBack} />
-      <SearchField label={strings.searchChannels} value={text} onChange={setText} />
+      <SearchField
+        label={strings.searchChannels}
+        value={text}
+        divert={divertInvitation}
+        onChange={setText}
+      />
       {listed?.partial && <Note text={strings.channelsPartial} />}
       <FlatList
         data={listed?.channels}

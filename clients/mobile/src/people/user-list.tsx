@@ -10,6 +10,7 @@ import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactElement, type ReactNode, useState } from 'react';
 import { SectionList, View } from 'react-native';
 import { getName } from '../account/avatar.tsx';
+import { divertInvitation } from '../account/incoming-links.ts';
 import { strings } from '../i18n/strings.ts';
 import { SectionTitle } from '../ui/rows.tsx';
 import { Note } from '../ui/screen.tsx';
@@ -94,7 +95,12 @@ export function UserPicker({ picked, onChange, without = [], header, children }:
         header={
           <>
             {header}
-            <SearchField label={strings.nameOrUsername} value={text} onChange={setText} />
+            <SearchField
+              label={strings.nameOrUsername}
+              value={text}
+              divert={divertInvitation}
+              onChange={setText}
+            />
           </>
         }
         renderUser={(user) => (

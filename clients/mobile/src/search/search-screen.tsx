@@ -3,6 +3,7 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import { useState } from 'react';
 import { FlatList } from 'react-native';
 import { useTitle } from '../account/use-title.ts';
+import { divertInvitation } from '../account/incoming-links.ts';
 import { strings } from '../i18n/strings.ts';
 import type { ScreenProps } from '../routes.ts';
 import { Header, Screen } from '../ui/screen.tsx';
@@ -18,7 +19,13 @@ export function SearchScreen({ navigation, route }: ScreenProps<'search'>) {
   return (
     <Screen>
       <Header title={strings.searchChat} subtitle={title} onBack={navigation.goBack} />
-      <SearchField label={strings.searchChat} autoFocus value={text} onChange={setText} />
+      <SearchField
+        label={strings.searchChat}
+        autoFocus
+        value={text}
+        divert={divertInvitation}
+        onChange={setText}
+      />
       <FlatList
         data={search.hits}
         keyExtractor={({ sequence }) => String(sequence)}

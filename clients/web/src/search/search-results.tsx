@@ -49,10 +49,18 @@ export function SearchResults(props: SearchResultsProps): ReactNode {
 
 /** An invitation is never sent as a query, because it may be another server's secret. */
 function InvitationResult({ text }: { readonly text: string }): ReactNode {
+  const { userId } = useMe();
   return (
-    <button type="button" className="list-row" data-settled onClick={() => requestJoin(text)}>
-      <span className="name">{strings.haveInvitation}</span>
-    </button>
+    <ul data-settled>
+      <li>
+        <button type="button" className="list-row" onClick={() => requestJoin(text)}>
+          <FlagAvatar id={userId} name={strings.invitation} />
+          <span className="stack">
+            <span className="name">{strings.haveInvitation}</span>
+          </span>
+        </button>
+      </li>
+    </ul>
   );
 }
 
