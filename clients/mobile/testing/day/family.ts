@@ -107,13 +107,14 @@ step('joins the group from a code on the first screen, also after a restart', as
   await type('Server address or invite link', server.url);
   await tap('Continue');
   await see(/^You’ve been invited to join a group/);
-  // The first attempt does not sign in, as when a sign-up waits for approval.
-  await type('Your name', 'Ed Ruiz');
-  await type('Password', 'short');
-  await tap('Create account');
-  await see(/^Choose a stronger password/);
   await server.run('settings', 'set', 'PARLEY_SIGNUP=open');
   const ed = await server.signUp('Ed Ruiz');
+  // The first attempt does not sign in, as when a sign-up waits for approval.
+  await tap('I already have an account');
+  await type('Username or email address', ed.username);
+  await type('Password', 'not the password');
+  await tap({ role: 'button', name: 'Sign in' });
+  await see('Incorrect username or password.');
   await phone.restart();
   await tap('Continue');
   await type('Username or email address', ed.username);
