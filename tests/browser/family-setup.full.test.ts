@@ -187,7 +187,13 @@ describe('a workspace for friends and family', function () {
   const getOtherLink = (): string => link.replace(/^http:\/\/[^/]+/, 'https://other.invalid');
   const waitForGroup = (page: Page): Promise<void> => page.locator('.head .lock-mark').waitFor();
   const asAdmin = async (path: string, body: object = {}): Promise<Record<string, unknown>> =>
-    call(`POST ${server.url}/${path}`, body, (await logIn(server.url, 'ana')).token);
+    (await call(
+      `POST ${server.url}/${path}`,
+      body,
+      (
+        await logIn(server.url, 'ana')
+      ).token,
+    )) as Record<string, unknown>;
   const admin = (method: string, body?: object): ReturnType<typeof asAdmin> =>
     asAdmin(`parley.admin.v1.AdminService/${method}`, body);
   let member: Page;
