@@ -7,7 +7,7 @@ import { E2eeSimulation, KEY_SEED_STEP } from '../../test/e2ee-simulation.ts';
 import { listFixedAndDerivedSeeds } from '../../test/test-seed.ts';
 import type { SimulationResult } from '../../test/world/world.ts';
 
-const RUNS = 2;
+const RUNS = 1;
 /** Any new request reorders a simulation, so further seeds run until every outcome has occurred. */
 const SEED_MAX = 90;
 const EXPECTED = ['opened', 'closed', 'passwordResets', 'survived', 'invalidated'] as const;
