@@ -15,6 +15,7 @@ function setUp(memberCount: number) {
   const state = { nowMs: 0, storedId: 0, signals: [] as TypingSignal[] };
   const view = {
     memberCount,
+    keeping: { keepMs: 0, byOperator: false },
     getMembership: () => 'member',
     me: () => ({ historyFrom: 1, hidden: [] }),
     findSlot: () => 0,

@@ -24,7 +24,7 @@ import { SavedDraft } from './local/draft.ts';
 import { Emitter } from './emitter.ts';
 import { checkSession, isRevocation, type WipeScope } from './erasure/check-session.ts';
 import { releaseDraftTarget } from './erasure/draft-targets.ts';
-import { deletePhotoCache } from './erasure/photo-cache.ts';
+import { deletePhotoCache } from './media/photo-cache.ts';
 import {
   checkUncachedConversations,
   dropExpiredChanges,

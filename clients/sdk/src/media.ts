@@ -12,4 +12,4 @@ export {
 export { createPhotoRequest } from './media/message-photos.ts';
 export { PartUploader } from './media/part-uploader.ts';
 export { type PutPart, putPart } from './media/put-part.ts';
-export { PHOTO_CACHE } from './erasure/photo-cache.ts';
+export { PHOTO_CACHE } from './media/photo-cache.ts';

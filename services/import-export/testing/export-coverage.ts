@@ -47,7 +47,7 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   Message: {
     exported: 'sequence timeMs senderUserId content editTimeMs deleted reactions thread',
     changes: 'editCount threadRoot',
-    recreated: 'senderDeviceId outboxId clientSeq clientMessageId changeSequence messageId',
+    recreated: 'senderDeviceId outboxId clientSeq clientMessageId changeSequence messageId expired',
   },
   Content: {
     exported: 'message',

@@ -161,7 +161,7 @@ function createForwardCases(ids: CaseIds): Record<string, SendCase> {
   };
 }
 
-function createOtherCases({ mediaId }: CaseIds): Record<string, SendCase> {
+function createOtherCases({ mediaId, bob }: CaseIds): Record<string, SendCase> {
   const sealed = { scheme: 'parley.mls', version: 1, kind: 'app', mlsEpoch: 1, ciphertext: 'AQ==' };
   const options = { countable: true, expireAfterMs: 1000, threadRoot: 2, threadBroadcast: true };
   const moderated = toMessage({ text: { body: 'forbidden' } });
@@ -192,6 +192,11 @@ function createOtherCases({ mediaId }: CaseIds): Record<string, SendCase> {
     'encrypted content in a channel': {
       body: { sealed: { ...sealed, ...options, mediaIds: [mediaId] } },
       outcome: 'ENCRYPTION_MISMATCH',
+    },
+    'mentions in encrypted content that is not a message': {
+      body: { sealed: { ...sealed, mentionUserIds: [bob], mentionAll: true } },
+      outcome: 'BAD_FIELD',
+      except: { 'server-side API': 'ENCRYPTION_MISMATCH' },
     },
     "a commit's fields in a message": {
       body: { sealed: { ...sealed, welcome: 'AQ==', previous: 1 } },

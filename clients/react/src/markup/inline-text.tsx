@@ -6,7 +6,7 @@ import { useName } from '../names/use-title.ts';
 import { divideClusters } from '@parley/sdk/markup';
 import { getDirectionMark } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
-import { describeRemoval } from '../timeline/row-text.ts';
+import { describeRemoval } from '../text/removal-text.ts';
 
 export function MessageSummary({ source }: { readonly source: SummarySource }): ReactNode {
   const parts = useMemo(() => toSummaryParts(source, strings), [source]);

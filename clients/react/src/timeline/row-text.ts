@@ -4,12 +4,8 @@ import { useEffect, useState } from 'react';
 import { divideClusters, toInlineSegments, toPlainLine } from '@parley/sdk/markup';
 import { describeFiles } from '../media/file-kind.ts';
 import { getDisplayName } from '../text/names.ts';
+import { describeRemoval } from '../text/removal-text.ts';
 import { strings } from '../i18n/strings.ts';
-
-/** An expired message appears only where something else refers to it, such as a reply or a thread. */
-export function describeRemoval({ expired }: { readonly expired?: boolean }): string {
-  return expired ? strings.messageExpired : strings.messageDeleted;
-}
 
 /** Returns the text as it was written. */
 export function getRowText(row: MessageRow): string {

@@ -4,7 +4,7 @@
  */
 import type { UserId } from '../protocol/contract.ts';
 import type { SessionRef, WipeScope } from './check-session.ts';
-import { deletePhotoCache } from './photo-cache.ts';
+import { deletePhotoCache } from '../media/photo-cache.ts';
 
 const USER_PREFIX = 'parley-user:';
 /** Names both the event for this page and the localStorage item whose change notifies the other tabs. */

@@ -1,5 +1,5 @@
 /** Links each photo in Cache Storage to its message, so that the photo is deleted with the message. */
-import { PHOTO_CACHE } from '../erasure/photo-cache.ts';
+import { PHOTO_CACHE } from './photo-cache.ts';
 import type { FilePlace } from './download.ts';
 import { formatPlace } from './message-places.ts';
 

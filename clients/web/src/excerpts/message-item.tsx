@@ -9,7 +9,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '@parley/react/internal/media/file-kind.ts';
 import { FormattedText } from '@parley/react/internal/markup/formatted-text.tsx';
-import { describeRemoval } from '@parley/react/internal/timeline/row-text.ts';
+import { describeRemoval } from '@parley/react/internal/text/removal-text.ts';
 import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import '../styles/pages.css';
 

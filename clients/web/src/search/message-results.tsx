@@ -11,7 +11,7 @@ import { useName, useTitle } from '@parley/react/internal/names/use-title.ts';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { divideClusters } from '@parley/sdk/markup';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
-import { describeRemoval } from '@parley/react/internal/timeline/row-text.ts';
+import { describeRemoval } from '@parley/react/internal/text/removal-text.ts';
 import { getTextDirection } from '@parley/sdk/portable/text/text-direction';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName } from '../excerpts/message-item.tsx';
