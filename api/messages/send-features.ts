@@ -59,7 +59,7 @@ function getExpiryMs({ message, sealed }: Content): number {
   return (message ?? sealed)?.expireAfterMs ?? 0;
 }
 
-/** Clients copy the conversation's timer into each message. An encrypted edit has its message's remaining lifetime. */
+/** Clients up to 0.7.0 copy the conversation's timer into each message. An encrypted edit has its message's remaining lifetime. */
 function followsTimer(content: Content, timerMs: number): boolean {
   const mayBeEdit = content.sealed?.countable === false && content.sealed.threadRoot === 0;
   return timerMs > 0 && (mayBeEdit || getExpiryMs(content) >= timerMs);

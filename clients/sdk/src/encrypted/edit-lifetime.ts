@@ -20,7 +20,9 @@ export async function withTargetExpiry(
 ): Promise<Body> {
   if (body.sealed === undefined) return body;
   const { client } = context;
-  const { timeMs = 0, content } = (await findMessage(context, edit.id, edit.target)) ?? {};
+  const { timeMs = 0, content, expired } = (await findMessage(context, edit.id, edit.target)) ?? {};
+  // An edit that was written offline can outlast its message, and no device would delete it.
+  if (expired) return { sealed: { ...body.sealed, expireAfterMs: EXPIRY_MS_MIN } };
   const lifetimeMs = content?.message?.expireAfterMs ?? 0;
   if (lifetimeMs === 0) return body;
   // These timestamps are never ahead of the server's clock, so the edit cannot expire before the original message does.

@@ -32,10 +32,14 @@ export function expireBatch(
       const tombstone = applyExpiry(message, context.nowMs);
       if (tombstone === message) continue;
       const { sequence } = message;
-      if (!previews.includes(message)) messages.set(sequence, tombstone);
+      const isPreview = previews.includes(message);
+      if (!isPreview) messages.set(sequence, tombstone);
       removeFromThread(message, messages);
       log?.onRemoved(message, Infinity, context.me);
-      if (!context.isCertain) log?.recordUnconfirmed(sequence, getExpireTimeMs(message));
+      // Until its row arrives, the sender's own copy has only a guess of the timer, so it is always fetched again.
+      if (!isPreview && message.senderUserId === context.me && log && sequence > log.cursor)
+        log.recordUnconfirmed(sequence, Number.MAX_SAFE_INTEGER);
+      else if (!context.isCertain) log?.recordUnconfirmed(sequence, getExpireTimeMs(message));
       (expired.get(id) ?? expired.set(id, []).get(id))?.push(sequence);
       recordErased(outcome, id, sequence, message);
     }

@@ -94,12 +94,16 @@ export class ExpiryScheduler {
     for (const message of messages) this.schedule(getExpireTimeMs(message));
   }
 
+  /** Reconnects if the device has slept or its clock was changed, because only the server can tell which. */
+  confirmTime(): void {
+    if (this.#hasServerTime && this.#hooks.isReady() && !this.isCertain) this.#hooks.reconnect();
+  }
+
   check(): void {
     const nowMs = this.nowMs();
     if (nowMs >= this.#nextMs) {
       this.#nextMs = Infinity;
-      // The device has slept, or its clock was changed. Only the server can tell which.
-      if (this.#hasServerTime && this.#hooks.isReady() && !this.isCertain) this.#hooks.reconnect();
+      this.confirmTime();
       for (const fn of [...this.#listeners]) fn(nowMs);
     }
     this.#setTimer();

@@ -156,6 +156,41 @@ for (const isEncrypted of [false, true])
       assert.deepEqual(getListRow(ana.client), [SECRET, 1]);
     });
 
+    it('is not lost on arrival if the clock was corrected while connected', async () => {
+      const chat = new Chat(isEncrypted);
+      const ana = await chat.start();
+      const timeline = ana.client.direct(BO).timeline();
+      await chat.advance(300);
+      ana.host.jumpClock(100 * LIFE_MS);
+      chat.post(SECRET, { expireAfterMs: LIFE_MS });
+      await ana.host.advance(5_000);
+      assert.deepEqual(getTexts(timeline), [SECRET]);
+    });
+
+    it('comes back to its sender if the timer was turned off before it was accepted', async () => {
+      const chat = new Chat(isEncrypted);
+      chat.post('hello');
+      const ana = await chat.start();
+      const conversation = ana.client.direct(BO);
+      const timeline = conversation.timeline();
+      await chat.advance(300);
+      const resource = { ...chat.log.getResource(ANA), messageTimerMs: LIFE_MS };
+      chat.server.pushToUser(ANA, { conversations: { items: [resource] } });
+      await chat.advance(300);
+      // The connection drops before the message's row arrives.
+      chat.server.onFrame = (frame) => (frame.rows ? [] : [frame]);
+      conversation.send({ text: { body: SECRET } });
+      await chat.goOffline();
+      await ana.host.advance(LIFE_MS);
+      assert.deepEqual(getTexts(timeline), ['hello']);
+      chat.server.onFrame = (frame) => [frame];
+      chat.server.timeMs += 2 * LIFE_MS;
+      chat.server.isUp = true;
+      await ana.host.advance(60_000);
+      assert.deepEqual(getTexts(timeline), ['hello', SECRET]);
+      assert.equal(getListRow(ana.client)[0], SECRET);
+    });
+
     it('is not kept by a clock that was set back', async () => {
       const chat = new Chat(isEncrypted);
       let ana = await chat.start();
@@ -279,6 +314,33 @@ describe('a disappearing message', () => {
     await ana.host.advance(60_000);
     assert.equal(await isStored(ana.store, SECRET), false);
   });
+
+  for (const isClockWrong of [false, true])
+    it(`gives its time to an encrypted edit that is sent after it expired ${isClockWrong ? 'early' : 'on time'}`, async () => {
+      const chat = new Chat(true);
+      const ana = await chat.start();
+      const conversation = ana.client.direct(BO);
+      const { key } = conversation.send({ text: { body: 'draft' }, expireAfterMs: LIFE_MS });
+      conversation.timeline();
+      await chat.goOffline();
+      conversation.edit(key, { text: { body: SECRET } });
+      ana.host.jumpClock(2 * LIFE_MS);
+      ana.host.emitSignal('wake');
+      await chat.advance(100);
+      if (!isClockWrong) chat.server.timeMs += 2 * LIFE_MS;
+      const lifetimes: (number | undefined)[] = [];
+      const { onRequest } = chat.server;
+      chat.server.onRequest = (frame, connection) => {
+        if (frame.send) lifetimes.push(frame.send.body.sealed?.expireAfterMs);
+        return onRequest(frame, connection);
+      };
+      chat.server.isUp = true;
+      await ana.host.advance(60_000);
+      assert.deepEqual(
+        lifetimes.map((ms = Infinity) => Math.round(ms / 10_000)),
+        [isClockWrong ? LIFE_MS / 10_000 : 0],
+      );
+    });
 
   for (const isAlone of [false, true])
     it(`leaves the owner and a ${isAlone ? 'passive' : 'following'} tab while offline`, async () => {

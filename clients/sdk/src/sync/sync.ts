@@ -283,6 +283,8 @@ export class Sync {
     });
     this.#unwritten = messages;
     this.#hooks.changed(outcome, messages);
+    // A message can expire on arrival, without ever having been scheduled.
+    if (expired.size > 0) expiry.confirmTime();
     try {
       for (const [id, sequences] of expired) await sealed?.expire(id, sequences, puts);
       for (const page of scanned) {
