@@ -35,6 +35,8 @@ interface ConversationKeysOptions extends ChainOptions {
   waitForKeys(onWait: WaitListener): Promise<void>;
   /** Records that the conversation's pending messages must not be sent in plaintext, even after a restart. */
   requireEncryption(): Promise<void>;
+  /** Whether the account's own records show that the conversation was ever encrypted. */
+  wasEncrypted(): boolean;
 }
 
 type WaitListener = EncryptOptions['onWait'];
@@ -255,7 +257,10 @@ export class ConversationKeys {
   async #canBegin(onWait: WaitListener): Promise<boolean> {
     const { client, account, id } = this.#options;
     const peer = client.peerOf(id);
-    if (client.isOffered() !== true || client.isOptional() || peer === undefined) return false;
+    if (client.isOffered() !== true || peer === undefined) return false;
+    // A restore has lost the DM, which must not continue in plaintext.
+    if (this.#options.wasEncrypted()) return true;
+    if (client.isOptional()) return false;
     await account.ensureChecked();
     const both = [...new Set([client.me(), peer])];
     const published = await account.fetchPublished(both);

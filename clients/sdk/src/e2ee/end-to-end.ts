@@ -630,6 +630,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       onMembers: (keys, sequence, timeMs) =>
         this.#runDetached(() => known.observe(keys, { id, sequence }, timeMs)),
       waitForKeys: (onWait) => this.unlockIfUnused().then(() => this.#waitForKeys(account, onWait)),
+      wasEncrypted: () => this.wasSealed(id),
       requireEncryption: async () => {
         const { client, store: own } = this.#context ?? {};
         if (client?.mayWrite())

@@ -12,6 +12,22 @@ function createOptInFixture(): E2eeFixture {
 }
 
 describe('optional encryption', () => {
+  it('starts a DM encrypted again after a restore has lost it', async () => {
+    const fixture = createOptInFixture();
+    const [ana, bo] = [
+      await fixture.startReadyDevice(ANA, 'a1'),
+      await fixture.startReadyDevice(BO, 'b1'),
+    ];
+    const restore = fixture.server.backup();
+    await ana.e2ee.enable(DM);
+    await ana.write(DM, 'lost');
+    restore();
+    ana.refreshAll();
+    await ana.write(DM, 'after');
+    assert.deepEqual(fixture.getKinds(), ['commit', 'app']);
+    assert.deepEqual(await readTexts(bo), ['after']);
+  });
+
   it('encrypts nothing until a member turns it on, then both members encrypt', async () => {
     const fixture = createOptInFixture();
     const [ana, bo] = [
