@@ -67,6 +67,9 @@ describe('an invitation', () => {
       (link) => `[Join](${link})`,
       (link) => `https://example.org/join/us or ${link}`,
       (link) => `https://scanner.example/?url=${encodeURIComponent(link)}&data=05`,
+      (link) => `https://l.facebook.com/l.php?u=${encodeURIComponent(link)}&h=AT1`,
+      (link) => `https://www.google.com/url?q=${link.replace(/[%&=]/g, encodeURIComponent)}&sa=D`,
+      (link) => `https://urldefense.com/v3/__${link}__;!!HXCxUKc!gS3R_a6o$`,
     );
     await fc.assert(
       fc.property(invitations, forms, surroundings, (parts, form, [before, after]) => {

@@ -36,9 +36,11 @@ export function parseInvitation(text: string, serverUrl?: string): ParsedInvitat
     .replace(/\n[> ]+/g, ' ')
     .replace(/\s+/g, ' ')
     .trim()
-    // The app's links and those of mail scanners carry the invitation in a parameter.
+    // Proofpoint puts the invitation in its path, where it would look like an invitation to Proofpoint's server.
+    .replace(/(?<!\S)\S*\/v3\/__(https?:\S+?)__;\S*/gi, '$1#')
+    // The links of the app, Outlook, Google and Facebook carry it in a parameter. Google does not escape the colon.
     .replace(
-      /(?<!\S)\S*[?&](?:url|q)=(https?%3A[^\s&>]*)/gi,
+      /(?<!\S)\S*[?&](?:url|q|u)=(https?(?:%3A|:)[^\s&>]*)/gi,
       (_, inner: string) => `${new URLSearchParams(`=${inner}`).get('')}#`,
     )
     .replace(WRAPPED, removeSpaces);
