@@ -223,7 +223,7 @@ BotEvent.kind: \`press\` or \`command\`.
 BotEvent.userId: The user and the conversation.
 BotEvent.sequence: For a button press, the message and the button.
 Text.body: Verbatim UTF-8, at most 8,000 code points.
-Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mentionAll, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them. The types card, card_red, card_yellow, card_green, card_blue and card_purple show whole lines beside a colored bar.
+Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mention_all, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them. The types card, card_red, card_yellow, card_green, card_blue and card_purple show whole lines beside a colored bar.
 Entity.offset: The offset in UTF-16 code units from the start of the body. It never splits a surrogate pair.
 Entity.conversationId: For \`channel\`, the channel that the text links to.
 Entity.language: For \`pre\`, the programming language: up to 32 characters from \`a-z 0-9 # + . _ -\`.
@@ -896,8 +896,8 @@ DeleteMeRequest.password: If the account has no password, the caller must have s
 DeleteMeRequest.messages: Whether to \`keep\` or \`delete\` the messages that other users have received.
 GetPermissionsResponse.confined: True if a policy applies to you. You then have only the permissions in \`grants\`, and no workspace features.
 GetPermissionsResponse.grants: The grants that match your role.
-GetPermissionsResponse.denied: What the server's settings deny you: \`create_channels\`, or \`mentionAll\` for \`@channel\` and \`@here\` in groups and channels that you do not manage. Ignore unknown names.
-GetPermissionsResponse.mentionAllMembersMax: If not 0, \`mentionAll\` is also denied in conversations with more members than this.
+GetPermissionsResponse.denied: What the server's settings deny you: \`create_channels\`, or \`mention_all\` for \`@channel\` and \`@here\` in groups and channels that you do not manage. Ignore unknown names.
+GetPermissionsResponse.mentionAllMembersMax: If not 0, \`mention_all\` is also denied in conversations with more members than this.
 GetPermissionsResponse.disabledFeatures: The features that your application has turned off for your role.
 DisabledFeatureRule.conversationType: A conversation type, or \`*\` for every type.
 DisabledFeatureRule.features: Names such as \`edit\`. Ignore unknown names.

@@ -97,6 +97,17 @@ describe('/v1/openapi.json', () => {
     assert.doesNotMatch(JSON.stringify(schemas['ConversationSettings']), /"enum"/);
   });
 
+  it("spells a field's name as in JSON, but not a value that has the same name", async () => {
+    await fixture.open();
+    const { json } = await fixture.request('GET /v1/openapi.json');
+    const { schemas } = json['components'] as { schemas: Record<string, object> };
+    assert.match(JSON.stringify(schemas['Sealed']), /`mentionAll`/);
+    for (const name of ['Entity', 'GetPermissionsResponse']) {
+      assert.match(JSON.stringify(schemas[name]), /\bmention_all\b/);
+      assert.doesNotMatch(JSON.stringify(schemas[name]), /\bmentionAll\b/);
+    }
+  });
+
   it('has rules only for fields that exist, and one rule per field', () => {
     const methods = [...METHOD_TABLE.values(), ...SERVER_METHODS].map(
       ({ descriptor }) => descriptor,

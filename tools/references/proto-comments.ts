@@ -24,6 +24,8 @@ const MESSAGES = 4;
 const SERVICES = 6;
 /** The fields of a message, or the methods of a service. */
 const MEMBERS = 2;
+/** Field names that are also string values, with the message that has the field. Other comments mean the value. */
+const AMBIGUOUS_NAMES: ReadonlyMap<string, string> = new Map([['mention_all', 'Sealed']]);
 const IMAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 export function readProtoComments(): ProtoComments {
@@ -35,14 +37,18 @@ export function readProtoComments(): ProtoComments {
   );
   const fields = files.flatMap(({ messageType }) => messageType.flatMap(({ field }) => field));
   const jsonNames = new Map(fields.map(({ name, jsonName }) => [name, jsonName]));
-  const toLine = (text: string): string =>
-    text.replaceAll(/\s+/g, ' ').replaceAll(/\w+/g, (word) => jsonNames.get(word) ?? word);
+  const toLine = (name: string, text: string): string =>
+    text.replaceAll(/\s+/g, ' ').replaceAll(/\w+/g, (word) => {
+      const owner = AMBIGUOUS_NAMES.get(word);
+      const isValue = owner !== undefined && owner !== name.split('.')[0];
+      return isValue ? word : (jsonNames.get(word) ?? word);
+    });
   const services = files.flatMap((file) => listComments(file, SERVICES));
   const types = files.flatMap((file) => listComments(file, MESSAGES));
   return {
     services: new Map(services.filter(([name]) => !name.includes('.'))),
     methods: new Map(services.filter(([name]) => name.includes('.'))),
-    types: new Map(types.map(([name, text]) => [name, toLine(text)])),
+    types: new Map(types.map(([name, text]) => [name, toLine(name, text)])),
   };
 }
 
