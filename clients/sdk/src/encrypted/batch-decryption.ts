@@ -225,6 +225,8 @@ export class BatchDecryption {
     const contents = await this.#withRetainedReaders(
       await decryptRows(id, ascending, (sequence, cause) => causes.set(sequence, cause)),
     );
+    const hasRestart = ascending.some(({ sealed }) => sealed.kind === 'commit' && !sealed.previous);
+    const processedThrough = (hasRestart && (await this.#options.getReaders())?.commit) || 0;
     for (const item of this.items) {
       const { row, at } = item;
       const sealed = row[at]?.sealed;
@@ -239,8 +241,10 @@ export class BatchDecryption {
         if (sealed.kind !== 'commit') row[at] = sanitizeBody(content, sealed);
         else row[at] = secured === undefined ? NO_ROW : { secured };
         if (content.areMentionsListed === true) this.#mentions.trackListed(row, row[at] ?? {});
-        // A user whose keys have changed, or who had to re-create the group, may have missed the name.
-        if (sealed.kind === 'commit' && (secured?.changed !== undefined || !sealed.previous))
+        // A user whose keys have changed, or who had to re-create the group, may have missed the name. After a commit
+        // that this device cannot process, sending the name would re-create the group again, without the repair's limit.
+        const isUsableRestart = !sealed.previous && row.sequence <= processedThrough;
+        if (sealed.kind === 'commit' && (secured?.changed !== undefined || isUsableRestart))
           recordNewcomer(this.#options.record, row.sequence, row.senderUserId ?? '');
         // Make this version newer than the encrypted one, which may be cached.
         row.changeSequence = row.sequence + 1;

@@ -4,8 +4,13 @@
  */
 import type { EncryptionPort } from '../e2ee/e2ee-interface.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
-import type { ConversationId } from '../protocol/contract.ts';
-import { getOrigin, type GroupInfo, mergeGroupInfo } from '../protocol/group-info-versions.ts';
+import type { ConversationId, Sequence } from '../protocol/contract.ts';
+import {
+  getOrigin,
+  type GroupInfo,
+  INFO_FIELDS,
+  mergeGroupInfo,
+} from '../protocol/group-info-versions.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import { canSendUpdate, sendUpdateOnce } from './group-info.ts';
 import type { ReadGate } from './read-gate.ts';
@@ -85,7 +90,9 @@ export class ChatUpkeep {
     const current = this.#context.client.getLog(id);
     // The conversation may have been restored or deleted in the meantime.
     if (current !== log || this.#deps.records.peek(id) !== record) return;
-    const restored = resource.deleted ? [] : mergeGroupInfo(record, saved);
+    const restored = resource.deleted
+      ? []
+      : mergeGroupInfo(record, omitFutureRows(saved, log.head));
     if (restored.length > 0) {
       log.resource = { ...log.resource, ...getLocalFields(record) };
       // This no-op event stores the resource, and makes the views rebuild `info`.
@@ -126,4 +133,14 @@ export class ChatUpkeep {
   #store(id: ConversationId): Promise<void> {
     return this.#context.store.writeCache([this.#deps.records.toPut(id)]);
   }
+}
+
+/** A stolen device could otherwise save a value that outranks every later rename. */
+function omitFutureRows(saved: GroupInfo, head: Sequence): GroupInfo {
+  const past: GroupInfo = {};
+  for (const field of INFO_FIELDS) {
+    const value = saved[field];
+    if (value !== undefined && value.row <= head && getOrigin(value) <= head) past[field] = value;
+  }
+  return past;
 }

@@ -1,7 +1,13 @@
 /** Tests encrypted groups from their members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FakeEncryption, FakeKeys, decryptBody, encryptBody } from '../../test/fake-encryption.ts';
+import {
+  FakeEncryption,
+  FakeKeys,
+  createCommit,
+  decryptBody,
+  encryptBody,
+} from '../../test/fake-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import {
   ANA,
@@ -13,7 +19,41 @@ import {
   ClientFixture,
   messages,
 } from '../../test/client-fixture.ts';
+import type { E2eeClient, EncryptionPort } from '../e2ee/e2ee-interface.ts';
 import { ClientError } from '../protocol/errors.ts';
+import { newUuid } from '../protocol/uuid.ts';
+
+/** Once it is broken, it cannot process other members' commits, so it re-creates the group before it sends. */
+class BreakableEncryption extends FakeEncryption {
+  isBroken = false;
+
+  override connect(client: E2eeClient): EncryptionPort {
+    const port = super.connect(client);
+    const seal: EncryptionPort['seal'] = async (id, body, sealing) => {
+      const { mlsEpoch = 0, mlsCommit = 0 } = client.conversation(id) ?? {};
+      if (this.isBroken && mlsCommit > (this.commits.get(id) ?? 0)) {
+        const clientMessageId = newUuid(client.host);
+        const request = { to: id, clientMessageId, body: createCommit(mlsEpoch) };
+        const { sequence } = await client.call<{ sequence: number }>('Messages.Send', request);
+        this.commits.set(id, sequence);
+      }
+      return port.seal(id, body, sealing);
+    };
+    const readers: EncryptionPort['readers'] = async (id) => {
+      const commit = this.isBroken ? (this.commits.get(id) ?? 0) : Number.MAX_SAFE_INTEGER;
+      return { commit, current: [ANA, BO], former: [] };
+    };
+    const open: EncryptionPort['open'] = async (id, rows) => {
+      const bodies = await port.open(id, rows);
+      return rows.map(({ sealed, senderUserId }, i) =>
+        this.isBroken && sealed.kind === 'app' && senderUserId !== client.me()
+          ? undefined
+          : bodies[i],
+      );
+    };
+    return { ...port, seal, readers, open };
+  }
+}
 
 class GroupFixture extends ClientFixture {
   readonly keys: FakeKeys = new FakeKeys(this.server);
@@ -30,8 +70,8 @@ class GroupFixture extends ClientFixture {
   }
 
   /** Ana creates a group with Bo, and writes to it. */
-  async createCrew() {
-    const ana = await this.encrypted(ANA);
+  async createCrew(e2ee = new FakeEncryption()) {
+    const ana = await this.startDevice(ANA, { e2ee });
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     made.send(textContent('hello'));
@@ -146,6 +186,52 @@ describe('encrypted groups', () => {
     fixture.server.append(group, BO, encryptBody({ update }, mlsCommit));
     await fixture.advance(1_000);
     assert.equal(made.info.get().name, 'The crew');
+  });
+
+  it('send their name once to a member who has re-created the group', async () => {
+    const fixture = new GroupFixture();
+    const { group } = await fixture.createCrew(new BreakableEncryption());
+    const { head } = group;
+    fixture.server.append(group, BO, createCommit(group.getResource(BO).mlsEpoch ?? 0));
+    await fixture.advance(60_000);
+    const sent = group.written.slice(head + 1).map(({ body = {} }) => decryptBody(body));
+    assert.deepEqual(
+      sent.map(({ update }) => update?.name),
+      ['The crew'],
+    );
+  });
+
+  it('do not resend their name forever if two members cannot process each other’s commits', async () => {
+    const fixture = new GroupFixture();
+    const [anas, bos] = [new BreakableEncryption(), new BreakableEncryption()];
+    const { made, group } = await fixture.createCrew(anas);
+    const seen = (await fixture.startDevice(BO, { e2ee: bos })).client.conversation(made.id);
+    seen.timeline();
+    await fixture.advance(10_000);
+    assert.equal(seen.info.get().name, 'The crew');
+    anas.isBroken = bos.isBroken = true;
+    seen.send(textContent('reply'));
+    await fixture.advance(20_000);
+    const { head } = group;
+    await fixture.advance(60_000);
+    assert.equal(group.head, head);
+  });
+
+  it('can be renamed although a stolen device has saved a name from a future row', async () => {
+    const fixture = new GroupFixture();
+    const e2ee = new FakeEncryption();
+    const connect = e2ee.connect.bind(e2ee);
+    const syncGroupInfo = async () => ({
+      name: { row: 1e9, text: 'Forged' },
+      description: { row: 1, since: 1e9, text: 'Forged' },
+    });
+    e2ee.connect = (client) => ({ ...connect(client), syncGroupInfo });
+    const { made } = await fixture.createCrew(e2ee);
+    const renaming = made.update({ name: 'Old salts', description: 'Ahoy' });
+    await fixture.advance(3_000);
+    await renaming;
+    const { name, description } = made.info.get();
+    assert.deepEqual([name, description], ['Old salts', 'Ahoy']);
   });
 
   it('offer to retry a message that version 0.7.0 could not encrypt', async () => {
