@@ -77,6 +77,7 @@ const NEAR = 4;
 /** The vault is updated when it falls this many commits behind, so that a new device only has to apply a few commits. */
 const BEHIND_MAX = 16;
 const TRIES_MAX = 8;
+const INFO_BLOCK_BYTES = 256;
 
 export class CommitChain {
   readonly #options: ChainOptions;
@@ -572,7 +573,7 @@ export class CommitChain {
     const { account, id } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        const bytes = encodeJson(ring.serialize());
+        const bytes = encodeRing(ring.serialize());
         this.#vaultVersion = await account.write(`c/${id}`, bytes, this.#vaultVersion);
         this.#vaultSize = ring.size;
         this.#needsShare = false;
@@ -597,6 +598,13 @@ export class CommitChain {
     await store.write([['ring', id], storedRing], ...encrypted);
     client.encryptionChanged(id);
   }
+}
+
+/** Appends spaces, so that the size of the vault entry does not reveal the length of a group's name or description. */
+function encodeRing(ring: SerializedRing): Bytes {
+  const infoBytes = ring.info === undefined ? 0 : encodeJson(ring.info).length;
+  const padding = Math.ceil(infoBytes / INFO_BLOCK_BYTES) * INFO_BLOCK_BYTES - infoBytes;
+  return new TextEncoder().encode(JSON.stringify(ring) + ' '.repeat(padding));
 }
 
 function hasOtherText(info: GroupInfo, other: GroupInfo): boolean {

@@ -75,3 +75,21 @@ describe('a device that cannot derive the latest secret', () => {
     await laptop.port.stop();
   });
 });
+
+describe('the vault’s copy of a group name', () => {
+  it('does not reveal the length of the name', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    const { id } = fixture.server.createGroup(1, [ANA, BO]);
+    await ana.write(id, 'hello');
+    const sizes = new Set<number | undefined>();
+    for (const [row, text] of ['Crew', 'Кают-компания и старые морские волки'].entries()) {
+      await ana.port.syncGroupInfo?.(id, { name: { row, text } });
+      sizes.add(fixture.server.vaults.get(ANA)?.get(`c/${id}`)?.sealed.length);
+    }
+    assert.equal(sizes.size, 1);
+    const laptop = await fixture.linkDevice(ANA, 'a2', ana);
+    assert.equal((await laptop.port.syncGroupInfo?.(id, {}))?.name?.row, 1);
+  });
+});
