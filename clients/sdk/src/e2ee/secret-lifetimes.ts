@@ -52,7 +52,8 @@ export class SecretLifetimes {
         secretMs === FOREVER || getLifetime(await this.#fetch(marked.sequence)) <= secretMs + DAY_MS
       );
     const timerMs = this.#client.conversation(this.#id)?.messageTimerMs ?? 0;
-    const isTimed = timerMs > 0 && message !== undefined && message.silent !== true;
+    // Outside a thread, the server cannot tell a silent message from a reaction.
+    const isTimed = timerMs > 0 && message !== undefined && (!message.silent || message.threadRoot);
     // Without a timer, a commit for each expiring message would fill the ring with lasting secrets.
     const ownMs = (timerMs > 0 && message?.expireAfterMs) || FOREVER;
     const messageMs = Math.min(ownMs, isTimed ? timerMs : FOREVER);
