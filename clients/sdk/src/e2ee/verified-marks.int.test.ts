@@ -91,6 +91,18 @@ describe('verified marks', () => {
   );
 
   it(
+    'can be changed although a stolen device has written one with the latest possible time',
+    withDevices(async ({ laptop, phone, mark, isVerified }) => {
+      phone.clockErrorMs = Number.MAX_SAFE_INTEGER - phone.parts.server.nowMs;
+      await mark(phone, false);
+      await phone.port.stop();
+      await laptop.e2ee.removeOtherDevices();
+      await mark(laptop, true);
+      assert.equal(await isVerified(laptop), true);
+    }),
+  );
+
+  it(
     'are cleared on every device by a reset of the account’s keys',
     withDevices(async ({ laptop, phone, mark, isVerified }) => {
       await mark(laptop, true);

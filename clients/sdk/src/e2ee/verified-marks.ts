@@ -7,6 +7,7 @@ import type { UserId } from '../protocol/contract.ts';
 import type { AccountKeys } from './account-keys.ts';
 import { encodeJson } from './device-keys.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
+import { DAY_MS } from './key-upkeep.ts';
 import type { KnownKeys, VerifiedMark } from './known-keys.ts';
 import { SerialQueue } from './serial-queue.ts';
 import type { Bytes } from './suite.ts';
@@ -29,6 +30,8 @@ const SHARED_MAX = 1_500;
 /** The lengths of a user ID and of a Base64 key. Longer values would overfill the entry. */
 const USER_LENGTH_MAX = 30;
 const KEY_LENGTH_MAX = 44;
+/** No wrong clock is this far ahead. A mark with the latest possible time could never be changed. */
+const AHEAD_MS_MAX: number = 100 * 365 * DAY_MS;
 /** On a slow connection, a screen shows the device's own marks after this time. */
 const WAIT_MS = 3_000;
 
@@ -90,7 +93,7 @@ export class VerifiedMarks {
 
   /** Accepts the vault's marks. Returns undefined on a locked device. `content` is set only if the newest key encrypts it. */
   async #pull(): Promise<{ readonly version: number; readonly content?: string } | undefined> {
-    const { account, known } = this.#options;
+    const { account, known, client } = this.#options;
     if (account.account === undefined) return undefined;
     const entry = (await this.#vault.read(VERIFIED)).get(VERIFIED);
     const keyNumber = entry ? readKeyNumber(entry.sealed) : 0;
@@ -98,7 +101,7 @@ export class VerifiedMarks {
     await this.#bindToAccount();
     // A removed device can still write with the keys from before the rotation.
     const bytes = entry && (await decryptEntry(entry, account.keysSinceRotation));
-    if (bytes !== undefined) await known.mergeMarks(decodeMarks(bytes));
+    if (bytes !== undefined) await known.mergeMarks(decodeMarks(bytes, client.host.nowMs()));
     const isNewest = bytes !== undefined && keyNumber === account.keyNumber;
     return { version: entry?.version ?? 0, ...(isNewest && { content: toBase64(bytes) }) };
   }
@@ -119,9 +122,11 @@ function encodeMarks(marks: ReadonlyMap<UserId, VerifiedMark>): Bytes | undefine
 }
 
 /** Ignores malformed content, which a stolen device could otherwise use to block the entry for good. */
-function decodeMarks(bytes: Bytes): Map<UserId, VerifiedMark> {
+function decodeMarks(bytes: Bytes, nowMs: number): Map<UserId, VerifiedMark> {
   try {
-    const marks = (JSON.parse(new TextDecoder().decode(bytes)) as unknown[]).filter(isStoredMark);
+    const marks = (JSON.parse(new TextDecoder().decode(bytes)) as unknown[])
+      .filter(isStoredMark)
+      .filter(([, , timeMs]) => timeMs <= nowMs + AHEAD_MS_MAX);
     return new Map(
       marks.slice(0, SHARED_MAX).map(([user, key, timeMs]) => [user, { key, timeMs }]),
     );
