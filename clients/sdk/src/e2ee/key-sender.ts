@@ -88,8 +88,8 @@ export class KeySender {
   }
 
   /**
-   * SDKs up to 0.6.0 use only the `keys/…` entries, which concurrent senders overwrite. Each sender therefore checks for
-   * further keys last, and sends those too.
+   * A device without a `sent-keys` copy has only its `keys/…` entry, which concurrent senders overwrite. Each sender
+   * therefore checks for further keys last, and sends those too.
    */
   sendToAll(keyKind: 'handover' | 'device' = 'handover'): Promise<void> {
     const own = this.#options.getDevice();
