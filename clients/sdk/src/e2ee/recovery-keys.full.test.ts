@@ -81,6 +81,7 @@ describe('a recovery key', () => {
     assert.deepEqual(again.e2ee.state.get(), VALID);
     assert.deepEqual(await readTexts(await recover()), ['before', 'after']);
     assert.deepEqual((await readTexts(thief)).filter(Boolean), ['before']);
+    await thief.port.stop();
   });
 
   it('survives when one device removes another and neither has seen the code', async () => {
@@ -160,6 +161,7 @@ describe('a recovery key', () => {
     await phone.write(DM, 'after');
     await thief.recoverFromHistory(code);
     assert.deepEqual((await readTexts(thief)).filter(Boolean), ['before', 'exposed']);
+    await thief.port.stop();
   });
 
   it('is reported as invalidated once no remaining device has seen the code, until it is replaced', async () => {
