@@ -19,7 +19,7 @@ interface VerifiedMarksOptions {
   readonly account: AccountKeys;
   readonly known: KnownKeys;
   /** Called if `sync` must run again later. */
-  onSyncError(): void;
+  readonly onSyncError: () => void;
 }
 
 type StoredMark = readonly [user: UserId, key: string, timeMs: number];
