@@ -389,8 +389,9 @@ export class AccountKeys {
   }
 
   /** Creates a new account key and vault. The new keys cannot decrypt anything that was encrypted for the old ones. */
-  beginAnew(): Promise<void> {
+  beginAnew(when: 'always' | 'if-locked'): Promise<void> {
     return this.#queue.run(async () => {
+      if (when === 'if-locked' && !this.#isLocked) return;
       const former = await this.#vault.read(PACKAGES, RECOVERY, RECOVERY_KEY);
       const recovery = former.get(RECOVERY);
       if (recovery !== undefined) await this.#recovery.retire([readRecoveryId(recovery.sealed)]);

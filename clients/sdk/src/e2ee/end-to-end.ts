@@ -373,7 +373,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     const opened = await this.#requireOpen();
     await opened.renewals.scheduleAll();
     this.#setReset(true);
-    await opened.account.beginAnew();
+    await opened.account.beginAnew('always');
     await opened.renewals.run();
     this.#unlock();
   }
@@ -518,8 +518,9 @@ class Encryption implements EndToEnd, EncryptionPort {
         // A rejected replacement must not keep the other checks from running.
         if (!isPermanentError(error)) throw error;
       });
+    // The user may unlock this device while the server answers.
     if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))
-      await account.beginAnew();
+      await account.beginAnew('if-locked');
     if (this.#replacesUnusedKeys) await account.offerUnused();
     if (this.isLocked())
       await this.#entryWrites.run(async () => {

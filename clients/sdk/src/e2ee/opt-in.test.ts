@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { E2eeDevice } from '../../test/e2ee-device.ts';
 import { DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { ANA, BO } from '../../test/client-fixture.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
@@ -82,6 +83,35 @@ describe('optional encryption', () => {
     await bo.write(DM, 'after');
     assert.equal(fixture.getKinds().at(-1), 'app');
     assert.equal((await readTexts(second)).at(-1), 'after');
+  });
+
+  it('keeps keys that the user reset while the device was deciding to replace them', async () => {
+    const fixture = createOptInFixture();
+    const { server } = fixture;
+    await fixture.startReadyDevice(ANA, 'a1');
+    server.removeDevice(ANA, 'a1');
+    const ana = new E2eeDevice({ server, user: ANA, deviceId: 'a2', peers: [BO] });
+    const deciding = Promise.withResolvers<void>();
+    const reset = Promise.withResolvers<void>();
+    ana.onRequest = (method) => {
+      if (method !== 'Auth.ListSessions') return undefined;
+      deciding.resolve();
+      return reset.promise;
+    };
+    await ana.start();
+    await deciding.promise;
+    await ana.e2ee.beginAnew();
+    const getKey = (): unknown => server.call(BO, '', 'Keys.Get', { userIds: [ANA] });
+    const before = getKey();
+    let hasDecided = false;
+    ana.onHandled = (method) => {
+      hasDecided ||= method === 'Sync.ListConversations';
+    };
+    reset.resolve();
+    await ana.until(() => hasDecided);
+    // This waits for any change of keys that has begun.
+    await ana.e2ee.keyHolders('current');
+    assert.deepEqual(getKey(), before);
   });
 
   it('replaces the keys of a signed-out device only if they protect nothing', async () => {
