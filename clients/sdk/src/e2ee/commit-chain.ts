@@ -14,6 +14,7 @@ import type { E2eeClient, Readers, SealedRow } from './e2ee-interface.ts';
 import { fetchRow } from './fetch-row.ts';
 import type { Group, Groups } from './group.ts';
 import type { OwnCommitSecrets } from './group-commit.ts';
+import { precedesEpoch } from './group-id.ts';
 import { KeyRing, type GroupHead, type OwnCommit, type SerializedRing } from './key-ring.ts';
 import type { OwnPackage } from './own-packages.ts';
 import type { Bytes } from './suite.ts';
@@ -192,12 +193,15 @@ export class CommitChain {
 
   /**
    * Whether other members can continue from a commit. The commit must be the latest one, and the server must not have
-   * been restored from a backup since the commit. After a restore, other members may know of commits that no longer
-   * exist.
+   * been restored from a backup since the group was created. After a restore, other members may have moved on to commits
+   * that no longer exist.
    */
   async canContinue(commit: Sequence): Promise<boolean> {
     if ((await this.secret(commit)) === undefined) return false;
-    return this.#ring?.findHead(commit)?.epoch === this.#ring?.epoch;
+    const { client, id } = this.#options;
+    const head = this.#ring?.findHead(commit);
+    if (head === undefined || head.epoch !== this.#ring?.epoch) return false;
+    return !precedesEpoch(head.chain, client.conversation(id)?.epoch);
   }
 
   /** Returns the group state after a commit, if other members can continue from that commit. */

@@ -22,8 +22,9 @@ import { type ChainOptions, CommitChain, formatPosition } from './commit-chain.t
 import { getVerifiedPeer } from './direct-peer.ts';
 import type { Account, Group } from './group.ts';
 import type { OwnCommitSecrets } from './group-commit.ts';
+import { createGroupId } from './group-id.ts';
 import { SecretLifetimes } from './secret-lifetimes.ts';
-import { type Bytes, randomBytes } from './suite.ts';
+import type { Bytes } from './suite.ts';
 
 export interface CommitSecret {
   readonly commit: Sequence;
@@ -75,7 +76,6 @@ const PAGE_SIZE = 200;
 /** The maximum number of users to request keys for in one call. */
 const CLAIM_BATCH_SIZE = 200;
 const PAGES_MAX = 100;
-const ID_BYTES = 16;
 
 /** Errors indicating that another commit won the race or that the commit was based on stale state. */
 const RACES: ReadonlySet<Reason> = new Set<Reason>([
@@ -333,7 +333,7 @@ export class ConversationKeys {
     // A group that starts with a replaced account key would exclude the device that reset the keys.
     await account.checkForReset();
     if (account.account === undefined) throw lockedError();
-    const groupId = new TextEncoder().encode(`${id}/${toBase64(randomBytes(ID_BYTES))}`);
+    const groupId = createGroupId(id, client.conversation(id)?.epoch);
     const { people: users, place } = wanted;
     const add = await this.#claimPackages([...users.keys()].filter((user) => user !== client.me()));
     const { welcome: commit, ...founded } = await mapKeyErrors(

@@ -246,6 +246,29 @@ describe('end-to-end encryption', () => {
     assert.deepEqual(await readTexts(bo), ['before', 'after']);
   });
 
+  for (const how of ['follows', 'joins'])
+    it(`re-creates a group that a device ${how} only after a restore has lost its next commit`, async () => {
+      const fixture = new E2eeFixture();
+      const [ana, bo] = [
+        await fixture.startReadyDevice(ANA, 'a1'),
+        await fixture.startReadyDevice(BO, 'b1'),
+      ];
+      // A DM's group names no epoch, like every group of 0.7.0.
+      const id = how === 'joins' ? fixture.server.createGroup(1, [ANA, BO]).id : DM;
+      await bo.write(id, 'before');
+      if (how === 'follows') {
+        await ana.read(id);
+        await bo.e2ee.changeKeys();
+      }
+      const restore = fixture.server.backup();
+      await bo.e2ee.changeKeys();
+      restore();
+      ana.refreshAll();
+      await ana.e2ee.changeKeys();
+      await ana.write(id, 'after');
+      assert.deepEqual(await readTexts(bo, id), ['before', 'after']);
+    });
+
   it('lets a device approve another even if it has not yet learned of a key change', async () => {
     const fixture = new E2eeFixture();
     const ana = await fixture.startReadyDevice(ANA, 'a1');

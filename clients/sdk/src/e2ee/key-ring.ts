@@ -14,7 +14,7 @@ export interface GroupHead {
   readonly chain: string;
   readonly commit: Sequence;
   readonly timeMs: number;
-  /** The conversation's epoch when this state was reached, or 0 if not known yet. */
+  /** The conversation's epoch when this account first saw the group, or 0 if not known yet. */
   readonly epoch: number;
   /** Base64-encoded. */
   readonly group: string;
@@ -307,7 +307,8 @@ export class KeyRing {
   #advanceHead(end: GroupHead): void {
     const known = this.#heads.find(({ chain }) => chain === end.chain);
     if (end.commit <= this.floor || (known !== undefined && known.commit >= end.commit)) return;
-    this.#heads = [...this.#heads.filter((each) => each !== known), end]
+    const epoch = known?.epoch && end.epoch ? Math.min(known.epoch, end.epoch) : end.epoch;
+    this.#heads = [...this.#heads.filter((each) => each !== known), { ...end, epoch }]
       .sort((a, b) => a.commit - b.commit)
       .slice(-ENDS_MAX);
     // Drop this account's pending commits once their log position has been taken, whether by one of them or by a
