@@ -226,6 +226,9 @@ describe('a user who loses browsers', () => {
     assert.equal(await dad.getByRole('button', { name: 'Done' }).count(), 0);
     release();
     await check(dad, 'key-kept', 'Your encryption keys have changed');
+    await press(dad, 'Create a new recovery key');
+    await check(dad, 'replace-key', 'the old one will stop working');
+    await press(dad, 'Cancel');
     await press(dad, 'Done');
     await clearAndRecover();
   });

@@ -9,6 +9,7 @@ import {
   useHasEncryptedChats,
 } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useAction } from '@parley/react/internal/ui/use-action.ts';
 
 interface Rotation {
@@ -24,7 +25,6 @@ export function useKeyRotation(
   const { userId } = useMe();
   const { hasRecovery, recoveryProblem, phase } = useEncryption();
   const hasChats = useHasEncryptedChats();
-  const show = useEncryptionSheet();
   const [rotation, setRotation] = useState<Rotation>();
   const { run, isBusy, error } = useAction();
   const change = (removed: RemovedDevices): void => {
@@ -65,15 +65,35 @@ export function useKeyRotation(
         <p className="note" role="status">
           {isBusy ? strings.changingKeys : done}
         </p>
-        {!isBusy && hasRecovery && (
-          <>
-            <p className="note">{strings.recoveryKept}</p>
-            <button type="button" className="button" onClick={() => show('recovery')}>
-              {strings.makeNewCode}
-            </button>
-          </>
-        )}
+        {!isBusy && hasRecovery && <KeptRecoveryKey />}
       </>
     );
   }
+}
+
+/** The sheet invalidates the saved key as soon as it opens, so the user confirms first. */
+function KeptRecoveryKey(): ReactNode {
+  const show = useEncryptionSheet();
+  const [isConfirming, setConfirming] = useState(false);
+  if (isConfirming)
+    return (
+      <InlineConfirm
+        question={strings.asQuestion(strings.makeNewCode)}
+        follows={strings.recoveryThere}
+        yes={strings.continue}
+        onCancel={() => setConfirming(false)}
+        onConfirm={() => {
+          setConfirming(false);
+          show('recovery');
+        }}
+      />
+    );
+  return (
+    <>
+      <p className="note">{strings.recoveryKept}</p>
+      <button type="button" className="button" onClick={() => setConfirming(true)}>
+        {strings.makeNewCode}
+      </button>
+    </>
+  );
 }
