@@ -14,7 +14,13 @@ import {
   owners,
   senders,
 } from './action.ts';
-import { type Chat, recordJoin, recordLeave, recordRemoval } from './chat-model.ts';
+import {
+  type Chat,
+  recordJoin,
+  recordLeave,
+  recordRemoval,
+  recordRetention,
+} from './chat-model.ts';
 import { HOUR_MS } from './world-server.ts';
 import { type ChatState, type Person, type World } from './world.ts';
 
@@ -206,6 +212,7 @@ export const CHAT_ACTIONS = {
       if (owner !== undefined && world.chance(0.5))
         await (await world.getActor(chat, owner)).conversation.update({ keepMs: HOUR_MS });
       else await world.server.admin.keepMessages({ conversationId: chat.id, keepMs: HOUR_MS });
+      recordRetention(chat);
     },
   ),
   archiveGroup: byMember(

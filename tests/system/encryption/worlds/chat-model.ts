@@ -13,10 +13,12 @@ export interface ModelMessage {
   readonly expires: boolean;
   /** The members when the message was sent. Nobody else has its key. */
   readonly audience: Set<string>;
-  /** Users who are absent must not see the message. `may` is for a returning member's earlier messages. */
+  /** Users who are absent must not see the message. `may` is for overdue messages, and for a returning member's earlier messages. */
   readonly readers: Map<string, 'must' | 'may'>;
   text: string;
   isDeleted: boolean;
+  /** A message is `old` once a day has passed, and `overdue` if its conversation then gets a retention period. */
+  age: 'new' | 'old' | 'overdue';
 }
 
 export interface Chat {
@@ -57,9 +59,9 @@ export function createChat(
 export function recordJoin(chat: Chat, user: string, showsHistory: boolean): void {
   chat.members.add(user);
   if (!showsHistory) return;
-  for (const { isEncrypted, isDeleted, audience, readers } of chat.messages)
+  for (const { isEncrypted, isDeleted, age, audience, readers } of chat.messages)
     if (!isDeleted && audience.has(user)) readers.set(user, 'may');
-    else if (!isDeleted && !isEncrypted) readers.set(user, 'must');
+    else if (!isDeleted && !isEncrypted) readers.set(user, age === 'overdue' ? 'may' : 'must');
 }
 
 export function recordLeave(chat: Chat, user: string): void {
@@ -85,6 +87,15 @@ export function recordReset(chat: Chat, user: string): void {
 export function recordDeletion(message: ModelMessage): void {
   message.isDeleted = true;
   message.readers.clear();
+}
+
+/** The next retention scan deletes the old messages. It runs within an hour, or a minute after the server starts. */
+export function recordRetention(chat: Chat): void {
+  for (const message of chat.messages) {
+    if (message.age !== 'old') continue;
+    message.age = 'overdue';
+    for (const user of message.readers.keys()) message.readers.set(user, 'may');
+  }
 }
 
 export function listReadable(chat: Chat, user: string): ModelMessage[] {

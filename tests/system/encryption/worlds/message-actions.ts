@@ -130,7 +130,8 @@ export const MESSAGE_ACTIONS = {
     else conversation.notify(notify === 'none' ? 'all' : 'none');
   }),
   moderateMessage: inChat(
-    (chat, { closed }) => (closed ? [] : chat.messages.filter(({ isDeleted }) => !isDeleted)),
+    (chat, { closed }) =>
+      closed ? [] : chat.messages.filter(({ isDeleted, age }) => !isDeleted && age !== 'overdue'),
     async (world, chat, message) => {
       const { sequence } = message;
       world.note(`${message.text} in ${chat.label}`);

@@ -138,7 +138,13 @@ class Batch {
 
   /** A day passes, because the server enforces the operator's retention period daily. */
   async passTime({ limitsRetention = false } = {}): Promise<void> {
-    if (limitsRetention) await this.#server.limitRetention();
+    if (limitsRetention) {
+      await this.#server.limitRetention();
+      await this.#inEachWorld(async ({ people }) => {
+        for (const device of people.flatMap(({ devices }) => devices))
+          if (device.isOnline) await device.waitUntilLive();
+      });
+    }
     this.#server.leap(25 * HOUR_MS);
     await this.#act('passTime', async (world) => {
       for (const chat of world.model.chats) await waitForExpiry(world, chat);
@@ -225,6 +231,7 @@ async function populate(world: World): Promise<void> {
 async function waitForExpiry(world: World, chat: Chat): Promise<void> {
   const { keepMs } = await world.fetchState(chat);
   for (const message of chat.messages) {
+    message.age = 'old';
     if (message.isDeleted || !(message.expires || keepMs || world.server.hasRetention)) continue;
     await waitFor(async () => {
       const route = `GET conversations/parley:${chat.id}/messages/${message.sequence}`;

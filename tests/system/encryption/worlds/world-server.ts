@@ -1,6 +1,6 @@
 /** The server that a batch of worlds shares, with its clock, its operator and an application's backend. */
 import assert from 'node:assert/strict';
-import { rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AdminCalls } from '../../../../platform/service/admin-calls.ts';
 import { ServerUnderTest } from '../../../harness/server-under-test.ts';
@@ -50,12 +50,20 @@ export class WorldServer {
 
   leap(ms: number): void {
     this.offsetMs += ms;
-    writeFileSync(this.#offsetFile, String(this.offsetMs));
+    // The server would read a partly written file as an offset of 0.
+    writeFileSync(`${this.#offsetFile}.new`, String(this.offsetMs));
+    renameSync(`${this.#offsetFile}.new`, this.#offsetFile);
   }
 
+  /**
+   * Also restarts the server, which flushes its rows. The daily scan finds only conversations with flushed rows, and
+   * a leap, unlike a real day, leaves no time for a flush.
+   */
   async limitRetention(): Promise<void> {
     await this.admin.setSettings({ set: [`PARLEY_HISTORY_MS=${HOUR_MS}`] });
     this.hasRetention = true;
+    await this.#process.stop();
+    await this.#process.start({}, START_MS_MAX);
   }
 
   async backUp(): Promise<void> {

@@ -216,6 +216,7 @@ export class World {
       isEncrypted: chat.isEncrypted,
       isReply: conversation.threadRoot !== undefined,
       isDeleted: false,
+      age: 'new',
       audience: new Set(chat.members),
       readers: new Map([...chat.members].map((name) => [name, 'must'])),
     });
