@@ -50,6 +50,8 @@ export interface BatchDecryptionOptions {
   readonly record: SealedRecord;
   /** True if the contents of the log and the cache are no longer valid. */
   readonly isVoid: boolean;
+  /** True if the batch reveals a restore from backup. The stored changes and the last message may then refer to lost rows. */
+  readonly isNewEpoch: boolean;
   readonly decryptRows: (
     ...request: Parameters<EncryptionPort['open']>
   ) => Promise<ReadonlyMap<Sequence, Body | undefined>>;
@@ -193,17 +195,21 @@ export class BatchDecryption {
 
   /** Members encrypt everything they send, so a plaintext row that claims to be from a member was written by the server. */
   #rejectPlaintext({ row, at, isOwn, isPreview }: Item): void {
-    const { context, id } = this.#options;
     const body = row[at];
     if (isOwn === true || body === undefined || !isMemberContent(body)) return;
-    const last = context.client.getLog(id)?.resource.lastMessage;
+    const last = this.#getLastMessage();
     const isHeld = isPreview === true && last?.sequence === row.sequence;
     row[at] = isHeld && last.content !== undefined ? last.content : NO_ROW;
   }
 
+  #getLastMessage(): Message | undefined {
+    const { context, id, isNewEpoch } = this.#options;
+    return isNewEpoch ? undefined : context.client.getLog(id)?.resource.lastMessage;
+  }
+
   async #decrypt(): Promise<void> {
-    const { context, id, decryptRows } = this.#options;
-    const last = context.client.getLog(id)?.resource.lastMessage;
+    const { id, decryptRows } = this.#options;
+    const last = this.#getLastMessage();
     const rows = new Map<Sequence, SealedRow>();
     for (const { row, at } of this.items) {
       const sealed = row[at]?.sealed;
@@ -306,7 +312,7 @@ export class BatchDecryption {
       ...aimed.map((each) => each.target),
       ...messages.map(({ row }) => row.sequence),
     ];
-    await this.#changes.load(toSpans(wanted));
+    if (!this.#options.isNewEpoch) await this.#changes.load(toSpans(wanted));
     for (const { item, body, target } of aimed) {
       const { row, at } = item;
       const by = row.senderUserId ?? context.client.me();

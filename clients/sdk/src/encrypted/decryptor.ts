@@ -208,8 +208,9 @@ export class Decryptor {
     for (const event of batch)
       for (const { resource } of iterateCounted(event))
         if (resource?.conversationId === id) epoch = resource.epoch ?? epoch;
-    let isVoid = log?.isOlderEpoch({ conversationId: id, epoch }) === true;
-    if (isVoid)
+    const isNewEpoch = log?.isOlderEpoch({ conversationId: id, epoch }) === true;
+    let isVoid = isNewEpoch;
+    if (isNewEpoch)
       for (const { key } of await this.#context.store.readCache('meta', under('change', id)))
         puts.push({ table: 'meta', key });
     const record = this.#records.of(id, epoch);
@@ -222,6 +223,7 @@ export class Decryptor {
       id,
       record,
       isVoid,
+      isNewEpoch,
       decryptRows: (...request) => this.#decryptRows(...request),
       getReaders: async () => this.#hooks.getPort()?.readers(id),
     });

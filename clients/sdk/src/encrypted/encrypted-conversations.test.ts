@@ -10,7 +10,7 @@ import {
   decryptBody,
   encryptBody,
 } from '../../test/fake-encryption.ts';
-import type { FakeConversation } from '../../test/fake-conversation.ts';
+import { FakeConversation } from '../../test/fake-conversation.ts';
 import {
   ANA,
   BO,
@@ -67,6 +67,35 @@ describe('encrypted conversations', () => {
     assert.deepEqual(row.content?.poll?.options, poll.options);
     assert.throws(() => chat.edit(row.key, textContent('Dinner?')), { reason: 'BAD_FIELD' });
   });
+
+  for (const loss of ['edit', 'message'])
+    it(`forget the last ${loss} if a restore has lost it`, async () => {
+      const fixture = new EncryptedFixture();
+      const sequence = fixture.theirs({ message: textContent('Lunch?') });
+      const { server, conversation } = fixture;
+      const restored = new FakeConversation(conversation.id, 'direct');
+      for (const [user, member] of conversation.members) restored.members.set(user, { ...member });
+      restored.epoch = conversation.epoch + 1;
+      for (const row of conversation.written) restored.add(row);
+      const message = textContent('Dinner?');
+      fixture.theirs(loss === 'edit' ? { edit: { target: { sequence }, message } } : { message });
+      const { client } = await fixture.encrypted(ANA);
+      const timeline = client.direct(BO).timeline();
+      await fixture.advance(1_000);
+      assert.equal(getTexts(timeline).at(-1), 'Dinner?');
+      server.conversations.set(restored.id, restored);
+      if (loss === 'message') {
+        const body = encryptBody({ message: textContent('Tea?') }, conversation.mlsCommit);
+        const last = conversation.written.at(-1) ?? assert.fail();
+        restored.add({ ...last, clientMessageId: 'after-restore', body });
+      }
+      server.pushToUser(ANA, { conversations: { items: [restored.getResource(ANA)] } });
+      await fixture.advance(5_000);
+      const expected = loss === 'edit' ? ['Lunch?'] : ['Lunch?', 'Tea?'];
+      assert.deepEqual(getTexts(timeline), expected);
+      const { rows } = client.conversations({ filter: 'all' }).get();
+      assert.equal(rows[0]?.last?.text, expected.at(-1));
+    });
 
   it('encrypt a DM from its first message, so that the server can read none of it', async () => {
     const fixture = new EncryptedFixture();
