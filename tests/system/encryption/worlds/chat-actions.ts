@@ -166,6 +166,21 @@ export async function liftRestrictions(world: World): Promise<void> {
   }
 }
 
+/** Devices keep a group encrypted although its backup was not. An admin's next message turns encryption on again. */
+export async function resumeEncryption(world: World, chat: Chat): Promise<void> {
+  const state = await world.fetchState(chat);
+  const [owner = assert.fail('no owner')] = owners(chat, { ...state, archived: false }, world);
+  const [device = assert.fail('no device')] = world.getPerson(owner).devices;
+  if (!device.isOnline) await device.start();
+  const actor = await world.getActor(chat, owner, device);
+  if (state.archived) await actor.conversation.update({ archived: false });
+  // This device may have been offline while the group was encrypted.
+  if (!actor.conversation.info.get().encrypted) await device.e2ee.enable(chat.id);
+  chat.isEncrypted = true;
+  await world.send(chat, actor);
+  assert.equal((await world.fetchState(chat)).encryption, 'mls');
+}
+
 export const CHAT_ACTIONS = {
   createGroup: async (world) => {
     if (world.model.chats.length >= CHATS_MAX) return false;

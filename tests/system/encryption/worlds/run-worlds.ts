@@ -6,7 +6,7 @@ import type { ActionName } from '../../../../clients/sdk/test/conversation-actio
 import { waitFor } from '../../../../core/testing/wait-for.ts';
 import { ACCOUNT_ACTIONS, DEVICE_ACTIONS } from './account-actions.ts';
 import type { Action } from './action.ts';
-import { CHAT_ACTIONS, createDirect, createGroup } from './chat-actions.ts';
+import { CHAT_ACTIONS, createDirect, createGroup, resumeEncryption } from './chat-actions.ts';
 import { type Chat, recordDeletion } from './chat-model.ts';
 import { checkWorld } from './final-check.ts';
 import { MESSAGE_ACTIONS } from './message-actions.ts';
@@ -161,12 +161,15 @@ class Batch {
       const listKeys = (): string[] =>
         world.model.chats.flatMap(({ messages }) => messages.map(({ key }) => key));
       const sent = listKeys();
+      const encrypted = world.model.chats.filter((chat) => chat.isEncrypted).map(({ id }) => id);
       world.model = models.get(world) ?? world.model;
       for (const key of new Set(sent).difference(new Set(listKeys()))) world.lostKeys.add(key);
       for (const person of world.people)
         for (const device of person.devices)
           if (!keepsSessions) await world.signInAgain(person, device);
           else if (device.isOnline) await device.waitUntilLive();
+      for (const chat of world.model.chats)
+        if (!chat.isEncrypted && encrypted.includes(chat.id)) await resumeEncryption(world, chat);
     });
   }
 

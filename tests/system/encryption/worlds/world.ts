@@ -26,6 +26,7 @@ export interface ChatState {
   readonly archived?: boolean;
   readonly messageTimerMs?: number;
   readonly keepMs?: number;
+  readonly encryption?: string;
   readonly settings?: {
     readonly history?: 'from_join' | 'all';
     readonly send?: 'all' | 'admins';
