@@ -22,6 +22,7 @@ const ROWS_MAX = 1_000_000;
 export interface ExpectedRow extends FinalRow {
   readonly isCountable: boolean;
   readonly isMessage: boolean;
+  readonly hasLifetime: boolean;
   /** The message that an edit or delete applies to. */
   readonly target: number;
   readonly body: Json;
@@ -31,6 +32,7 @@ export interface ExpectedRow extends FinalRow {
 export interface ExpectedMessage {
   text: string;
   isDeleted: boolean;
+  isExpired: boolean;
   editCount: number;
   /** Maps each emoji to the IDs of the users who reacted with it, in order of first use. */
   readonly reactions: Map<string, Set<string>>;
@@ -119,11 +121,15 @@ export function deriveMessages(log: ExpectedConversation): Map<number, ExpectedM
       messages.set(sequence, {
         text: asString(asObject(message['text'])['body']),
         isDeleted: false,
+        isExpired: false,
         editCount: 0,
         reactions: new Map(),
       });
     const ended = messages.get(asNumber(asObject(body['trim'])['from']));
-    if (ended !== undefined) applyDeletion(ended);
+    if (ended !== undefined) {
+      applyDeletion(ended);
+      ended.isExpired = true;
+    }
     const change = asObject(body['edit']);
     const target = messages.get(aimedAt);
     if (target === undefined || target.isDeleted) continue;
@@ -193,6 +199,7 @@ function toExpectedRow(row: RowView): ExpectedRow {
     content: digestContent(body),
     server: isServer,
     isCountable: row.has(ROW_FLAG.countable),
+    hasLifetime: row.dueMs > 0,
     isMessage: row.bodyKind === BODY_KIND.message,
     target: row.target,
     body,

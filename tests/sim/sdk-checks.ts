@@ -130,6 +130,7 @@ function checkRows({ where, log, userId, broken }: CheckContext, rows: readonly 
     const logged = log.rows[row.sequence - 1];
     if (message === undefined || logged?.clientMessageId !== row.key)
       broken(`${where}: shows ${row.key} at ${row.sequence}, where something else stands`);
+    else if (message.isExpired) broken(`${where}/${row.sequence}: is shown after its expiry`);
     else if (row.deleted !== message.isDeleted)
       broken(`${where}/${row.sequence}: deleted is ${row.deleted}`);
     else if (formatReactions(row) !== getReactions(message, userId).sort().join())
@@ -137,9 +138,11 @@ function checkRows({ where, log, userId, broken }: CheckContext, rows: readonly 
     else if (!row.deleted && message.text !== '' && row.content?.text?.body !== message.text)
       broken(`${where}/${row.sequence}: shows "${row.content?.text?.body?.slice(0, 30)}"`);
   }
-  for (const sequence of truth.keys())
+  for (const [sequence, { isDeleted }] of truth)
     if (
       !found.has(sequence) &&
+      // A deletion can race with the expiry, which leaves no placeholder.
+      !(isDeleted && log.rows[sequence - 1]?.hasLifetime) &&
       mayHaveSeen(log, userId, sequence) &&
       isReadable(log, userId, sequence)
     )

@@ -4,13 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import {
-  exchangeMessages,
-  loadCurrentSdk,
-  loadReleasedSdk,
-  type Sdk,
-  SdkDevice,
-} from '../../compat/sdk-device.ts';
+import { loadCurrentSdk, loadReleasedSdk, type Sdk, SdkDevice } from '../../compat/sdk-device.ts';
 import { ServerUnderTest } from '../../harness/server-under-test.ts';
 
 type E2eeClient = Parameters<SdkDevice['e2ee']['connect']>[0];
@@ -27,7 +21,7 @@ const { decryptRecording } = (await import(FORENSICS)) as {
 
 const DAY_MS = 86_400_000;
 const TIMER_MS = 3_000;
-/** The timeline keeps a placeholder for the expired message. */
+/** The released SDK keeps a placeholder for the expired message. */
 const SHOWN = ['Kept', '(no text)', 'Later'];
 const WAIT = { timeoutMs: 40_000 };
 
@@ -115,7 +109,7 @@ describe('PARLEY_FORWARD_SECRECY=on', function () {
     await waitFor(() => chat.info.get().messageTimerMs === 0, 'the end of the timer');
     await chat.send({ text: { body: 'Later' } }).accepted;
     await recordRows(bo, id);
-    await bo.expectTexts(id, SHOWN);
+    await bo.expectTexts(id, ['Kept', 'Later']);
     for (const device of [ana, bo])
       assert.deepEqual(await attack(device, id), ['Kept', 'Secret', 'Later']);
 
@@ -134,6 +128,9 @@ describe('PARLEY_FORWARD_SECRECY=on', function () {
     const returned = await newDevice('released').restore({ ...offline, username: 'ana' });
     const recovered = await newDevice('released').recover('ana', code);
     for (const device of [returned, recovered]) await device.expectTexts(id, SHOWN);
-    await exchangeMessages(id, [returned, ana], SHOWN);
+    await returned.client.conversation(id).send({ text: { body: 'Question' } }).accepted;
+    await ana.expectTexts(id, ['Kept', 'Later', 'Question']);
+    await chat.send({ text: { body: 'Answer' } }).accepted;
+    await returned.expectTexts(id, [...SHOWN, 'Question', 'Answer']);
   });
 });
