@@ -264,7 +264,8 @@ export class E2eeDevice {
 
   #client(life: number): E2eeClient {
     const { server, user, deviceId, peers } = this.parts;
-    const isAlive = (): boolean => [this.#life, this.#formerLife].includes(life);
+    const isAlive = (): boolean =>
+      !server.isStopped && [this.#life, this.#formerLife].includes(life);
     const whileAlive = async <T>(what: () => T | Promise<T>): Promise<T> => {
       if (!isAlive()) return new Promise<never>(() => undefined);
       const done = await what();

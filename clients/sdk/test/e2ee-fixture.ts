@@ -12,6 +12,14 @@ import { ANA, BO, CY } from './client-fixture.ts';
 export const DM: ConversationId = directConversationId(ANA, BO);
 export const NOTES: ConversationId = directConversationId(ANA, ANA);
 
+const servers: E2eeServer[] = [];
+
+// A device's retries take no time here, so one that outlived its test would keep the process busy. The
+// simulations also use this fixture outside Mocha.
+(globalThis as { afterEach?: (hook: () => void) => void }).afterEach?.(() => {
+  for (const server of servers.splice(0)) server.isStopped = true;
+});
+
 export class E2eeFixture {
   readonly server: E2eeServer = new E2eeServer();
   readonly #turns: Scheduler;
@@ -19,6 +27,7 @@ export class E2eeFixture {
   /** Without `turns`, events are delivered immediately. */
   constructor(turns: Scheduler = IMMEDIATE_SCHEDULER) {
     this.#turns = turns;
+    servers.push(this.server);
     for (const user of [ANA, BO, CY]) this.server.devices.set(user, new Set());
   }
 

@@ -97,6 +97,8 @@ export class E2eeServer {
   epoch = 1;
   /** If true, conversations are only encrypted when a user requests it. */
   isOptional = false;
+  /** If true, its devices do nothing more. */
+  isStopped = false;
   enforcesRules = true;
   hasForwardSecrecy = false;
   packagesMax: number = PACKAGES_MAX;
