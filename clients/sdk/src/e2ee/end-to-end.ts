@@ -371,9 +371,8 @@ class Encryption implements EndToEnd, EncryptionPort {
   async beginAnew(): Promise<void> {
     if (this.#delegate) return this.#delegate.beginAnew();
     const opened = await this.#requireOpen();
-    await opened.renewals.scheduleAll();
     this.#setReset(true);
-    await opened.account.beginAnew('always');
+    await opened.renewals.scheduleAround(() => opened.account.beginAnew('always'));
     await opened.renewals.run();
     this.#unlock();
   }
@@ -491,10 +490,10 @@ class Encryption implements EndToEnd, EncryptionPort {
     try {
       const wasLocked = this.#state.get().phase === 'locked';
       await this.#checkAccount(opened.account);
-      if (opened.account.isRotationDue) {
-        await opened.renewals.scheduleAll();
-        await opened.verified.keepThrough(() => opened.account.changeKeys('if-due'));
-      }
+      if (opened.account.isRotationDue)
+        await opened.renewals.scheduleAround(() =>
+          opened.verified.keepThrough(() => opened.account.changeKeys('if-due')),
+        );
       // This also encrypts the marks with a new scheduled key, before `forward` deletes the old one.
       if (!(await opened.verified.sync())) nextMs = RETRY_MS;
       this.#isApproved ||= wasLocked && opened.account.account !== undefined;

@@ -72,7 +72,6 @@ export async function rotateKeys(
   { account, renewals }: { readonly account: AccountKeys; readonly renewals: Renewals },
   mode: 'always' | 'alone',
 ): Promise<void> {
-  await renewals.scheduleAll();
-  await account.changeKeys(mode);
+  await renewals.scheduleAround(() => account.changeKeys(mode));
   await renewals.run();
 }

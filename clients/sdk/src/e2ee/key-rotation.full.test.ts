@@ -7,6 +7,8 @@ import type { E2eeDevice } from '../../test/e2ee-device.ts';
 import { DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { ANA, BO } from '../../test/client-fixture.ts';
 import { ClientError } from '../protocol/errors.ts';
+import { DeviceStore } from './device-store.ts';
+import { Renewals } from './renewals.ts';
 
 async function setUpStolenPhone(): Promise<
   Record<'ana' | 'bo' | 'thief', E2eeDevice> & { fixture: E2eeFixture }
@@ -24,6 +26,33 @@ async function setUpStolenPhone(): Promise<
 }
 
 describe('key rotation', () => {
+  it('rekeys every chat even if a background check finishes the pending rekeys just before it', async () => {
+    const pending = new Map<string, unknown>();
+    const shelf = new DeviceStore({
+      me: () => ANA,
+      read: async () =>
+        [...pending].map(([name, value]) => ({ key: ['e2ee', 'renew', name], value })),
+      write: async (puts) => {
+        for (const { key, value } of puts)
+          if (value === undefined) pending.delete(String(key[2]));
+          else pending.set(String(key[2]), value);
+      },
+    });
+    const events: string[] = [];
+    const renewals = new Renewals({
+      shelf,
+      call: async () => ({}) as never,
+      listKnown: () => [DM],
+      renew: async () => void events.push('rekey'),
+    });
+    await renewals.scheduleAround(async () => {
+      await renewals.run();
+      events.push('rotation');
+    });
+    await renewals.run();
+    assert.deepEqual(events, ['rekey', 'rotation', 'rekey']);
+  });
+
   it('lists every device that holds keys, even one that the server hides, but not devices that are waiting for keys', async () => {
     const { fixture, ana } = await setUpStolenPhone();
     const waiting = await fixture.startDevice(ANA, 'a3');

@@ -27,8 +27,11 @@ export class Renewals {
     this.#deps = deps;
   }
 
-  async scheduleAll(): Promise<void> {
-    await this.#deps.shelf.write([[OWED, ALL], true]);
+  /** Schedules every conversation again after the change, because a concurrent `run` may have rekeyed some too early. */
+  async scheduleAround(changeKeys: () => Promise<void>): Promise<void> {
+    const schedule = (): Promise<void> => this.#deps.shelf.write([[OWED, ALL], true]);
+    await schedule();
+    await changeKeys().finally(schedule);
   }
 
   async run(): Promise<void> {
