@@ -86,7 +86,7 @@ describe('the vault’s copy of a group name', () => {
     const sizes = new Set<number | undefined>();
     for (const [row, text] of ['Crew', 'Кают-компания и старые морские волки'].entries()) {
       await ana.port.syncGroupInfo?.(id, { name: { row, text } });
-      sizes.add(fixture.server.vaults.get(ANA)?.get(`c/${id}`)?.sealed.length);
+      sizes.add(fixture.server.vaults.get(ANA)?.get(`c/${id}`)?.sealed?.length);
     }
     assert.equal(sizes.size, 1);
     const laptop = await fixture.linkDevice(ANA, 'a2', ana);

@@ -91,15 +91,11 @@ describe('optional encryption', () => {
     await fixture.startReadyDevice(ANA, 'a1');
     server.removeDevice(ANA, 'a1');
     const ana = new E2eeDevice({ server, user: ANA, deviceId: 'a2', peers: [BO] });
-    const deciding = Promise.withResolvers<void>();
-    const reset = Promise.withResolvers<void>();
-    ana.onRequest = (method) => {
-      if (method !== 'Auth.ListSessions') return undefined;
-      deciding.resolve();
-      return reset.promise;
-    };
+    const held: (() => void)[] = [];
+    ana.onRequest = (method) =>
+      method === 'Auth.ListSessions' ? new Promise((resolve) => held.push(resolve)) : undefined;
     await ana.start();
-    await deciding.promise;
+    await ana.until(() => held.length > 0);
     await ana.e2ee.beginAnew();
     const getKey = (): unknown => server.call(BO, '', 'Keys.Get', { userIds: [ANA] });
     const before = getKey();
@@ -107,7 +103,8 @@ describe('optional encryption', () => {
     ana.onHandled = (method) => {
       hasDecided ||= method === 'Sync.ListConversations';
     };
-    reset.resolve();
+    ana.onRequest = undefined;
+    for (const release of held) release();
     await ana.until(() => hasDecided);
     // This waits for any change of keys that has begun.
     await ana.e2ee.keyHolders('current');
