@@ -220,7 +220,10 @@ export class E2eeDevice {
   /** Fetches the current state of the conversation from the server. */
   refresh(id: ConversationId): void {
     const now = this.parts.server.getResource(id, this.parts.user);
-    if (now !== undefined) this.#known.set(id, now);
+    if (now === undefined) return;
+    // As in a client, a restore does not turn encryption off.
+    const wasEncrypted = (now.epoch ?? 0) > 1 && this.port.wasSealed(id);
+    this.#known.set(id, wasEncrypted ? { ...now, encryption: 'mls' } : now);
   }
 
   /** Replaces the state of all conversations, as a client does after the server has been restored. */
