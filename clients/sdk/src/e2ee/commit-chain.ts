@@ -355,12 +355,17 @@ export class CommitChain {
   async #syncEpoch(ring: KeyRing, epoch: number): Promise<void> {
     if (epoch <= ring.epoch) return;
     const { client, id } = this.#options;
-    if (ring.epoch > 0)
-      for (const commit of ring.commits) {
+    try {
+      for (const commit of ring.epoch > 0 ? ring.commits : []) {
         const row = await fetchRow(client, id, commit);
         if (row !== undefined && row.timeMs === ring.getTimeMs(commit)) break;
         ring.remove(commit);
       }
+    } catch (error) {
+      // A former member cannot check the commits, so the ring stays in its epoch until the account returns.
+      if (['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'].includes(getReason(error))) return;
+      throw error;
+    }
     ring.setEpoch(epoch);
     ring.floor = 0;
     this.#unreachable.clear();
@@ -539,6 +544,7 @@ export class CommitChain {
     const kept = new KeyRing(JSON.parse(new TextDecoder().decode(bytes)) as SerializedRing);
     const epoch = Math.max(ring.epoch, kept.epoch);
     for (const each of [ring, kept]) await this.#syncEpoch(each, epoch);
+    ring.epoch = Math.min(ring.epoch, kept.epoch);
     const last = ring.newest;
     ring.join(kept.serialize());
     this.#vaultSize = kept.size;

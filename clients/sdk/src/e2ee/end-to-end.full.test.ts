@@ -246,6 +246,22 @@ describe('end-to-end encryption', () => {
     assert.deepEqual(await readTexts(bo), ['before', 'after']);
   });
 
+  it('keeps the keys of a group that the account has left usable after a restore', async () => {
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    const group = fixture.server.createGroup(1, [ANA, BO]);
+    await ana.write(group.id, 'before');
+    const rows = group.rows.flatMap(({ content, ...row }) =>
+      content?.sealed?.kind === 'app' ? [{ ...row, sealed: content.sealed }] : [],
+    );
+    fixture.server.changeMembers(group, ANA, 'removed');
+    fixture.server.backup()();
+    ana.refreshAll();
+    const [body] = await ana.port.open(group.id, rows);
+    assert.equal(body?.message?.text?.body, 'before');
+  });
+
   for (const how of ['follows', 'joins'])
     it(`re-creates a group that a device ${how} only after a restore has lost its next commit`, async () => {
       const fixture = new E2eeFixture();
