@@ -27,3 +27,24 @@ describe('a thread reply that the server has lost', () => {
     assert.equal(await findThreadOfLostReply(2), undefined);
   });
 });
+
+describe('a message that the server hides from its sender after a restore', () => {
+  it('is not reported as lost', async () => {
+    const own = ['hidden', 'lost'].map((clientMessageId, i) => ({
+      sequence: 4 + i,
+      clientMessageId,
+      content: { message: {} },
+    }));
+    const ignore = (): void => undefined;
+    const { key } = await new Promise<OutboxEntry>((requeue) => {
+      const history = { readPage: async () => ({ first: 5 }) };
+      new LostMessages(
+        { isReady: () => true, getLog: ignore, history, outbox: { requeue } } as never,
+        { confirmRead: ignore } as never,
+        { forget: ignore } as never,
+        { onReset: ignore } as never,
+      ).take([{ conversationId: 'cnv', own }]);
+    });
+    assert.equal(key, 'lost');
+  });
+});

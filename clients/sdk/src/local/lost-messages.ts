@@ -95,7 +95,9 @@ export class LostMessages {
       const answer = await this.#read(id, request);
       for (const { clientMessageId } of answer.messages ?? []) found.add(clientMessageId);
       const first = answer.messages?.[0]?.sequence ?? 0;
-      if (first === 0 || first >= before || isAtEdge(request, answer)) return own.filter(isLost);
+      // Rows before `answer.first` are hidden from this user, not lost.
+      if (first === 0 || first >= before || isAtEdge(request, answer))
+        return own.filter((message) => message.sequence >= (answer.first ?? 0) && isLost(message));
       const oldest = own.find(({ sequence }) => sequence >= first);
       before = first;
       if (oldest !== undefined && !isLost(oldest)) break;
