@@ -19,7 +19,7 @@ export async function checkWorld(world: World): Promise<void> {
       await addDevice(world, person, person.recoveryKey ? 'recover' : 'link'),
     );
   for (const chat of world.model.chats) {
-    const { closed } = await world.fetchState(chat);
+    const closed = await isClosed(world, chat);
     const members = world.shuffle([...newDevices].filter(([name]) => chat.members.has(name)));
     for (const [name, device] of members) await world.checkHistory(chat, name, device);
     if (closed) continue;
@@ -33,12 +33,18 @@ export async function checkWorld(world: World): Promise<void> {
         if (chat.members.has(name)) await world.checkHistory(chat, name, device);
     }
   for (const chat of world.model.chats) {
-    const { closed } = await world.fetchState(chat);
+    const closed = await isClosed(world, chat);
     // Nobody can send the name to a closed group, or after everyone who had it has left or lost their keys.
     for (const [name, device] of newDevices)
       if (closed ? chat.nameHolders.has(name) : chat.members.has(name) && chat.nameHolders.size > 0)
         await checkName(chat, device);
   }
+}
+
+/** A backend's group stays archived if it has lost its owner. */
+async function isClosed(world: World, chat: Chat): Promise<boolean> {
+  const { closed, archived } = await world.fetchState(chat);
+  return closed === true || (archived === true && chat.kind === 'backend');
 }
 
 async function checkName({ id, name, label }: Chat, device: WorldDevice): Promise<void> {
