@@ -1,4 +1,6 @@
 /** The actions on accounts, devices and keys. */
+import { readRecoveryId } from '../../src/e2ee/recovery-entry.ts';
+import { fromBase64 } from '../../src/media/bytes.ts';
 import { DAY_MS } from '../../src/e2ee/key-upkeep.ts';
 import { ClientError, getReason } from '../../src/protocol/errors.ts';
 import type { E2eeDevice } from '../e2ee-device.ts';
@@ -69,7 +71,11 @@ export async function resetEncryption(world: World, user: SimulatedUser): Promis
 }
 
 export async function createRecoveryKey({ world, user, device }: Actor): Promise<void> {
-  const countStored = (): number => world.server.recoveryHistory.get(user.user)?.length ?? 0;
+  // A rotation in the background stores the former key again, so count the keys and not the writes.
+  const countStored = (): number => {
+    const entries = world.server.recoveryHistory.get(user.user) ?? [];
+    return new Set(entries.map((entry) => readRecoveryId(fromBase64(entry)))).size;
+  };
   await checkKeys(device);
   const storedBefore = countStored();
   const former = user.recovery;
