@@ -645,8 +645,8 @@ export class ParleyNode {
       authorizeServerCall: (call) => grpc.serverApi.authorizeServerCall(call),
       handleOperatorCall: (call) => admin.handleOperatorCall(call),
       handleServerCall: (call) => grpc.serverApi.handleServerCall(call),
-      waitForApplication: (id) => grpc.work.waitForApplication(id),
-      chargeApplication: (id, cost) => grpc.work.chargeApplication(id, cost),
+      waitForApplication: (id, isRead) => grpc.work.waitForApplication(id, isRead),
+      chargeApplication: (id, cost, isRead) => grpc.work.chargeApplication(id, cost, isRead),
       ...this.#workers.gatewayCalls,
     };
     const { backends, preload } = this.#accountWatcher;

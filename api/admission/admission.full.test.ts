@@ -25,6 +25,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { getMethod, getRule } from '../codecs/methods.ts';
 import { SERVER_METHODS } from '../codecs/server-methods.ts';
 import { METHOD_RULES, METHODS, type MethodRule } from '../methods/method-table.ts';
+import { toCounterKey } from './request-rate.ts';
 import { toRateKey } from './service-tokens.ts';
 
 /** Returns the reason of a rejection that came before the body was read, or else READ. */
@@ -158,9 +159,10 @@ describe('admission', () => {
       for (const [rule, send] of endpoints)
         for (const [token, outcome, key] of listCallers(rule)) {
           const limiter = gateway.rates[isLive && rule.rate === 'live' ? 'live' : 'requests'];
-          const prefix = rule.name === 'Messages.SendTyping' ? 'typing ' : '';
+          const isOwnCount = !/^(?:@|denied )/.test(key ?? '');
           const take = (count: number): number =>
-            limiter.take(prefix + (key ?? ''), gateway.nowMs(), count).remaining;
+            limiter.take(toCounterKey(key ?? '', isOwnCount ? rule : {}), gateway.nowMs(), count)
+              .remaining;
           const isLimited = isOverLimit && key !== undefined;
           const before = take(isLimited ? limiter.quota : 0);
           assert.equal(

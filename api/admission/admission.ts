@@ -31,6 +31,7 @@ import {
   ANONYMOUS_SMALL_BYTES,
   computeRequestCost,
   computeResponseCost,
+  toReadAccount,
   type WorkBudget,
 } from './work-budget.ts';
 import type { GatewayContext } from '../methods/contract.ts';
@@ -57,6 +58,7 @@ export interface Peer {
 /** A row of the method table, or the equivalent for an endpoint that has none. */
 export interface Policy extends Pick<MethodRule, 'callers' | 'rate'> {
   readonly name?: AnyMethodName;
+  readonly isRead?: boolean;
   /** An additional check, which must not need the body. */
   readonly authorize?: (context: CallerContext) => void | Promise<void>;
 }
@@ -176,12 +178,12 @@ export class Admission {
   meterResponse<T>(context: CallerContext, encode: () => T): T {
     const before = countDecodedElements();
     const encoded = encode();
-    this.#charge(context, computeResponseCost(0, countDecodedElements() - before));
+    this.#chargeOutput(context, computeResponseCost(0, countDecodedElements() - before));
     return encoded;
   }
 
   chargeResponse(context: CallerContext, bytes: number): void {
-    this.#charge(context, computeResponseCost(bytes, 0));
+    this.#chargeOutput(context, computeResponseCost(bytes, 0));
   }
 
   /** Runs an admitted call. If the API finds the token revoked, `admit` rejects the token from then on. */
@@ -209,11 +211,14 @@ export class Admission {
     if (caller !== undefined) onCaller(caller);
     const signal = isTokenRenewal(policy.name) ? createFinishedSignal(peer) : undefined;
     const local = caller === undefined && peer.isLocal === true && { isLocal: true };
-    const admitted = { caller, address: peer.address, ...local, ...(signal && { signal }) };
+    const isRead = caller !== undefined && policy.isRead === true;
+    const admitted = { caller, address: peer.address, isRead, ...local, ...(signal && { signal }) };
     const account = toAccount(admitted);
-    if (policy.rate !== 'none') this.count(peer, toCounterKey(account, policy.name));
+    if (policy.rate !== 'none')
+      this.count(peer, toCounterKey(account, { name: policy.name, isRead }));
     const application = caller && getCallerApplication(caller);
-    if (application !== undefined) await this.#options.countApplication(application, caller);
+    if (application !== undefined)
+      await this.#options.countApplication(application, { userId: caller?.userId, isRead });
     if (policy.name !== undefined) authorizeCall(policy.name, caller, context);
     // The grace period is for chat, so it does not extend to the admin API.
     if (policy.callers === 'services' && caller?.isInGrace === true) throw renewalError(caller);
@@ -236,13 +241,14 @@ export class Admission {
       serviceToken: peer.token,
       scopes,
       application,
+      isRead: policy.isRead === true,
       isCharged: application !== BUILT_IN && rule?.handler !== 'server-api',
       ...(signal && { signal }),
     };
     // A rejected renewal would cause a redelivery. An application's work budget still limits renewals.
     const isRenewal = policy.name === 'Topics.Renew';
     const isExempt = policy.rate === 'none' || isRenewal;
-    if (!isExempt) this.count(peer, toRateKey(peer.token));
+    if (!isExempt) this.count(peer, toCounterKey(toRateKey(peer.token), policy));
     try {
       if (rule !== undefined) await this.#services.authorize(rule, peer, admitted);
       if (rule !== undefined) authorizeApplicationToken(rule, application);
@@ -256,11 +262,12 @@ export class Admission {
     if (rule?.applications === 'allowed' && !isRenewal)
       await this.#options.countApplication(application, {
         isTyping: rule.name === 'Server.SendTyping',
+        isRead: rule.isRead,
       });
     if (signal !== undefined) this.#readers.admit(application, signal);
     // A small call of the server-side API waits in the dispatcher, which saves a call between threads.
     if (application !== BUILT_IN && (admitted.isCharged || !isSmall(peer)))
-      await this.#options.applicationWork.waitForApplication(application);
+      await this.#options.applicationWork.waitForApplication(application, admitted.isRead);
     return admitted;
   }
 
@@ -289,11 +296,17 @@ export class Admission {
     return this.#options.rates.tokens.verify(peer, (token) => this.#users.verifier.verify(token));
   }
 
+  #chargeOutput(context: Admitted, cost: number): void {
+    if (context.isRead === true && context.serviceToken === undefined)
+      this.#users.work.charge(toReadAccount(toAccount(context)), cost);
+    else this.#charge(context, cost);
+  }
+
   #charge(context: Admitted, cost: number): void {
     if (context.serviceToken === undefined) this.#users.work.charge(toAccount(context), cost);
     else if (context.isCharged === true && cost > 0)
       this.#options.applicationWork
-        .chargeApplication(context.application ?? BUILT_IN, cost)
+        .chargeApplication(context.application ?? BUILT_IN, cost, context.isRead)
         ?.catch(() => undefined);
   }
 

@@ -16,11 +16,13 @@ interface FrameHost extends ApplicationRateHost {
 }
 
 export function admitFrame(method: MethodName, caller: Caller, host: FrameHost): void {
-  const { rate } = METHOD_RULES[method];
+  const rule = METHOD_RULES[method];
+  const { rate, isRead } = rule;
   if (rate !== 'none')
-    requireGranted(host.rates[rate].take(toCounterKey(caller.userId, method), host.nowMs()));
+    requireGranted(host.rates[rate].take(toCounterKey(caller.userId, rule), host.nowMs()));
   const application = getCallerApplication(caller);
-  if (application !== undefined) countApplicationRequest(application, host, caller);
+  if (application !== undefined)
+    countApplicationRequest(application, host, isRead ? { userId: caller.userId, isRead } : caller);
   // The client was already warned to renew its token and keeps trying, so it only has to retry the call.
   if (needsRenewal(caller, method)) {
     const text = 'the access token expired during a database outage: retry once it is renewed';

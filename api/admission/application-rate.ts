@@ -18,24 +18,27 @@ export interface CountedRequest {
   readonly userId?: string | undefined;
   /** Typing updates have their own count, so that a preview cannot lock out its message. */
   readonly isTyping?: boolean;
+  /** Reads have their own count too. */
+  readonly isRead?: boolean;
 }
 
 /** Throws RATE_LIMITED. */
 export function countApplicationRequest(
   application: ApplicationId,
   host: ApplicationRateHost,
-  { userId, isTyping = false }: CountedRequest = {},
+  { userId, isTyping = false, isRead = false }: CountedRequest = {},
 ): void {
   const quota = host.surroundings.getPolicy(application)?.requestsPerMinute ?? 0;
   if (quota === 0) return;
   const nowMs = host.nowMs();
+  const prefix = isRead ? 'reads by ' : '';
   if (userId !== undefined) {
     const share = Math.ceil(quota / USER_SHARES);
-    const own = host.rates.applicationUsers.take(userId, nowMs, 1, share);
-    if (!own.isGranted) throw rateLimitedError('each user', share, own.resetMs);
+    const own = host.rates.applicationUsers.take(prefix + userId, nowMs, 1, share);
+    if (!own.isGranted) throw rateLimitedError(`${prefix}each user`, share, own.resetMs);
   }
   const backend = isTyping ? 'typing updates' : 'its backend';
-  const callers = userId === undefined ? backend : 'all users';
+  const callers = prefix + (userId === undefined ? backend : 'all users');
   const total = host.rates.applications.take(`${application} ${callers}`, nowMs, 1, quota);
   if (!total.isGranted) throw rateLimitedError(callers, quota, total.resetMs);
 }

@@ -45,9 +45,13 @@ export function requireGranted({ isGranted, resetMs }: RateDecision): void {
   throw new ParleyError('RATE_LIMITED', 'too many requests per minute', {}, { retryAfterMs });
 }
 
-/** Typing updates have their own count, so that a bot's preview cannot lock out its message. */
-export function toCounterKey(account: string, method: string | undefined): string {
-  return method === 'Messages.SendTyping' ? `typing ${account}` : account;
+/** Reads and typing updates have their own counts, so that neither can lock out a message. */
+export function toCounterKey(
+  account: string,
+  { name, isRead }: { readonly name?: string | undefined; readonly isRead?: boolean },
+): string {
+  if (isRead === true) return `reads ${account}`;
+  return name === 'Messages.SendTyping' ? `typing ${account}` : account;
 }
 
 function addCount(window: CountedWindow, count: number, quota: number): boolean {

@@ -9,7 +9,7 @@ import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { ListeningFixture } from '../../gateways/testing/listening-fixture.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { RESUME_CURSORS_MAX } from '../validation/limits.ts';
-import { computeRequestCost, WorkBudget } from './work-budget.ts';
+import { computeRequestCost, toReadAccount, WorkBudget } from './work-budget.ts';
 
 describe('the work budget', () => {
   it('never delays ordinary sends at the frame rate, or small hellos from one address', () => {
@@ -146,7 +146,7 @@ describe('the work budget', () => {
       const entities = Array.from({ length: 7000 }, () => ({ type: 'pre', length: 1 }));
       const body = { message: { text: { body: 'x', entities } } };
       const { commit } = await client.request({ send: { to: `direct:${bob.userId}`, body } });
-      gateway.work.charge(ann.userId, 12 * MIB);
+      gateway.work.charge(toReadAccount(ann.userId), 12 * MIB);
       const call = { method: 'Messages.List', request: { conversationId: commit?.conversationId } };
       const frames = Array.from({ length: 20 }, (_, i) => ({ id: 100 + i, call }));
       const replies = frames.map(({ id }) => client.waitFor((frame) => frame.id === id));

@@ -1,7 +1,8 @@
 /**
  * Shares a gateway's thread fairly between accounts. Request counts cannot do that, because one request can cost a
  * thousand times as much as another. Work is charged after it is done. While an account is in debt, its further input
- * waits, so a heavy client slows down instead of failing. Costs are expressed in bytes of request text.
+ * waits, so a heavy client slows down instead of failing. Costs are expressed in bytes of request text. The cost of a
+ * read depends on what others have written, so reads have a budget of their own, and never delay a write.
  */
 import { BoundedMap } from '../../core/collections/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
@@ -34,9 +35,10 @@ const BASE_RATES = { frameRate: 200, requestRate: 600 };
 const FRAME_COST = KIB;
 const ELEMENT_COST = 128;
 const RESPONSE_BYTE_COST = 1 / 4;
-/** Converting a stored page to JSON decodes it. Pages of ordinary messages are discounted, so that a first sync is fast. */
-const TYPICAL_RESPONSE_ELEMENTS = 4096;
+/** Converting a stored page to JSON decodes it. Unlike a request, a page needs no validation. */
 const RESPONSE_ELEMENT_COST = 16;
+/** With the default limits, one budget pays for a sixteenth of a thread. */
+const COST_PER_MS = 8 * KIB;
 /**
  * Unauthenticated input below this cost is free, so that many clients behind one address can reconnect at once. A hello
  * with the most cursors costs about half as much.
@@ -58,9 +60,17 @@ export function computeRequestCost(bytes: number, elements: number, frames: numb
 }
 
 export function computeResponseCost(bytes: number, elements: number): number {
-  const typical = Math.min(elements, TYPICAL_RESPONSE_ELEMENTS);
-  const elementCost = typical * RESPONSE_ELEMENT_COST + (elements - typical) * ELEMENT_COST;
-  return bytes * RESPONSE_BYTE_COST + elementCost;
+  return bytes * RESPONSE_BYTE_COST + elements * RESPONSE_ELEMENT_COST;
+}
+
+/** Returns the cost of time on a gateway's or a store's thread. */
+export function computeTimeCost(timeMs: number): number {
+  return timeMs * COST_PER_MS;
+}
+
+/** Returns the account that pays for the reads of `account`. */
+export function toReadAccount(account: string): string {
+  return `${account} reads`;
 }
 
 /** Returns the time at which the debt is paid off. */

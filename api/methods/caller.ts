@@ -56,6 +56,8 @@ export interface CallerContext {
   readonly serviceToken?: string | undefined;
   /** Set for event reads and token renewals. Aborted once the request has ended or its client has disconnected. */
   readonly signal?: AbortSignal | undefined;
+  /** Set if the request only reads. It then uses the work budget for reads. */
+  readonly isRead?: boolean | undefined;
 }
 
 /** Returns the user that a service is sending on behalf of. The returned caller does not have a device. */

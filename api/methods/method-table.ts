@@ -56,6 +56,8 @@ export interface MethodRule {
    * response, so set this only for items that carry their own version, such as messages.
    */
   readonly paged: boolean;
+  /** Whether the method only reads, which its name shows. Reads have their own rate counts and work budgets. */
+  readonly isRead: boolean;
 }
 
 type ClientHandler = 'gateway' | 'store' | 'identity' | 'gateway+identity' | 'workspace';
@@ -102,6 +104,8 @@ const DEFAULT_LIMITS: Record<MethodRule['callers'], Pick<MethodRule, 'rate' | 'b
   backends: { rate: 'none', bytesMax: 8 * 1024 * 1024 },
   itself: { rate: 'none', bytesMax: FRAME_BYTES_MAX },
 };
+
+const READ_VERB = /\.(?:Get|BatchGet|List|Search|Preview|Sync|Read|Subscribe)/;
 
 // The API reference lists the methods in this order.
 // biome-ignore format: one row per method
@@ -370,6 +374,7 @@ function applyDefaults(table: Table): Record<AnyMethodName, MethodRule> {
       name,
       applications,
       paged: false,
+      isRead: READ_VERB.test(name),
       ...denied,
       ...DEFAULT_LIMITS[row.callers],
       ...row,

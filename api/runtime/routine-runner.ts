@@ -24,7 +24,7 @@ import type { PresenceFilter } from './presence/presence-filter.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
 import type { DecodeMode, RoutineRequest, Routine } from '../routines/routine.ts';
 import type { Stores } from '../store-client/stores.ts';
-import type { WorkBudget } from '../admission/work-budget.ts';
+import { computeTimeCost, toReadAccount, type WorkBudget } from '../admission/work-budget.ts';
 import { runSearchSlice } from './search-pacer.ts';
 import { ConnectQueue, RENEWAL_POLICY } from './connect-queue.ts';
 import { SyncQueue } from './sync-queue.ts';
@@ -52,7 +52,7 @@ interface RoutineRunnerOptions {
 
 type OutcomeCallback = (outcome: unknown) => void;
 
-/** One user's running routines, and the routines queued behind them. */
+/** One user's running routines, and the routines queued behind them. Reads have a lane of their own. */
 interface CallerLane {
   running: number;
   readonly waiting: BoundedQueue<RoutineTask>;
@@ -62,6 +62,10 @@ interface RoutineTask {
   readonly routine: Routine<unknown>;
   readonly done: OutcomeCallback;
   readonly context: RunContext;
+  /** Empty if the caller has not been identified. */
+  readonly lane: string;
+  /** Set once the routine has started to search. This account then pays for its queries. */
+  searchAccount?: string;
 }
 
 interface RunContext {
@@ -71,6 +75,8 @@ interface RunContext {
   readonly isLocal?: boolean | undefined;
   /** The user ID, or '' if the user has not been identified yet. */
   readonly caller: string;
+  /** Set for a call that only reads. It waits while the caller's reads are in debt. */
+  readonly isRead?: boolean | undefined;
   /** Set if the caller is a service. */
   readonly serviceToken?: string | undefined;
   /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
@@ -111,18 +117,37 @@ export class RoutineRunner {
 
   /** Calls `done` exactly once, with the routine's result or a ParleyError. */
   run(routine: Routine<unknown>, done: OutcomeCallback, context: RunContext = NO_CONTEXT): void {
-    const started = { routine, done, context };
-    const lane = this.#lanes.get(context.caller);
+    const { caller, isRead = false } = context;
+    const key = isRead && caller !== '' ? toReadAccount(caller) : caller;
+    const started = { routine, done, context, lane: key };
+    const lane = this.#lanes.get(key);
     if (lane !== undefined && lane.running >= RUNNING_PER_CALLER_MAX) {
       if (!lane.waiting.push(started)) done(overloadedError());
       return;
     }
-    this.#enterLane(context.caller);
-    if (this.#running < RUNNING_MAX) this.#start(started);
-    else if (!this.#waiting.push(started)) {
-      this.#leaveLane(context.caller)?.done(overloadedError());
-      done(overloadedError());
-    }
+    this.#enterLane(key);
+    const { work } = this.#options;
+    if (!isRead || !work.isThrottled(key)) return this.#takeSlot(started);
+    // A throttled read keeps its place in its own lane, but takes no slot that others need.
+    work.waitForTurn(key).then(
+      () => this.#takeSlot(started),
+      (error: unknown) => this.#rejectLane(started, this.#toError(error)),
+    );
+  }
+
+  #takeSlot(task: RoutineTask): void {
+    if (this.#running < RUNNING_MAX) this.#start(task);
+    else if (!this.#waiting.push(task)) this.#rejectLane(task, overloadedError());
+  }
+
+  /** Rejects a routine that has not started, and those behind it, which would have to wait even longer. */
+  #rejectLane(task: RoutineTask, error: ParleyError): void {
+    const rejected = [task];
+    const waiting = this.#lanes.get(task.lane)?.waiting;
+    for (let next = waiting?.shift(); next !== undefined; next = waiting?.shift())
+      rejected.push(next);
+    this.#leaveLane(task.lane);
+    for (const { done } of rejected) done(error);
   }
 
   get runningCount(): number {
@@ -172,7 +197,7 @@ export class RoutineRunner {
 
   #finish(started: RoutineTask, outcome: unknown): void {
     this.#running--;
-    const following = this.#leaveLane(started.context.caller);
+    const following = this.#leaveLane(started.lane);
     started.done(outcome);
     this.#refill(following);
   }
@@ -206,19 +231,20 @@ export class RoutineRunner {
     };
     if (requests.length === 0) this.#step(started, (routine) => routine.next([]));
     for (const [i, request] of requests.entries())
-      this.#execute(request, started.context, (outcome) => settle(i, outcome));
+      this.#execute(request, started, (outcome) => settle(i, outcome));
   }
 
-  #execute(request: RoutineRequest, context: RunContext, done: OutcomeCallback): void {
+  #execute(request: RoutineRequest, task: RoutineTask, done: OutcomeCallback): void {
+    const { context } = task;
     const { address, isLocal, serviceToken, signal } = context;
     const { users, identity, readsPrivacy, presence, timers } = this.#options;
     switch (request.ask) {
       case 'query':
-        return this.#query(request, done);
+        return this.#query(request, task, done);
       case 'command':
         return this.#sendCommand(request.bytes, done);
       case 'space':
-        return this.#waitForSpace(context, done);
+        return this.#waitForSpace(task, done);
       case 'unknown-users':
         return users.unknown(request.users, done);
       case 'invite-lookup':
@@ -248,7 +274,7 @@ export class RoutineRunner {
       case 'search':
         return this.#search(request, context, done);
       case 'search-turn':
-        return this.#resumeSearch(request, done);
+        return this.#resumeSearch(request, task, done);
       case 'mls-forms':
         return this.#parseMlsForms(request, done);
       case 'moderate':
@@ -298,11 +324,15 @@ export class RoutineRunner {
   }
 
   #resumeSearch(
-    turn: Extract<RoutineRequest, { ask: 'search-turn' }>,
+    { userId, entitiesRead }: Extract<RoutineRequest, { ask: 'search-turn' }>,
+    task: RoutineTask,
     done: OutcomeCallback,
   ): void {
-    runSearchSlice(this.#options, turn, () => done(undefined)).catch((error: unknown) =>
-      done(this.#toError(error)),
+    // A mention lookup is part of a send, so it must not wait for the user's searches.
+    const account = `${task.context.isRead === true ? 'search' : 'mentions'}:${userId}`;
+    task.searchAccount = account;
+    runSearchSlice(this.#options, { account, entitiesRead }, () => done(undefined)).catch(
+      (error: unknown) => done(this.#toError(error)),
     );
   }
 
@@ -426,30 +456,41 @@ export class RoutineRunner {
    * is safe because the routine then usually releases a page, and each connection runs only one resume or check at a
    * time.
    */
-  #waitForSpace({ waitForSpace, caller }: RunContext, done: OutcomeCallback): void {
+  #waitForSpace({ context, lane }: RoutineTask, done: OutcomeCallback): void {
+    const { waitForSpace, isRead = false } = context;
     // A live connection checks the work budget itself, when it encodes the page.
-    if (waitForSpace === undefined) return done(this.#options.work.checkPage(caller));
+    if (waitForSpace === undefined)
+      return done(isRead ? this.#options.work.checkPage(lane) : undefined);
     this.#running--;
-    this.#refill(this.#leaveLane(caller));
+    this.#refill(this.#leaveLane(lane));
     waitForSpace((outcome) => {
       this.#running++;
-      this.#enterLane(caller);
+      this.#enterLane(lane);
       done(outcome);
     });
   }
 
-  #query(request: Extract<RoutineRequest, { ask: 'query' }>, done: OutcomeCallback): void {
+  #query(
+    request: Extract<RoutineRequest, { ask: 'query' }>,
+    task: RoutineTask,
+    done: OutcomeCallback,
+  ): void {
     const { stores, clock, timers } = this.#options;
     const isSpread = scatterGather(request, done, {
       stores,
       clock,
       timers,
-      queryLeader: (part, partDone) => this.#queryOne(part, true, partDone),
+      queryLeader: (part, partDone) => this.#queryOne(part, true, task, partDone),
     });
-    if (!isSpread) this.#queryOne(request, false, done);
+    if (!isSpread) this.#queryOne(request, false, task, done);
   }
 
-  #queryOne(request: ScatterRequest, isPart: boolean, done: OutcomeCallback): void {
+  #queryOne(
+    request: ScatterRequest,
+    isPart: boolean,
+    task: RoutineTask,
+    done: OutcomeCallback,
+  ): void {
     const form = getQuery(request.method);
     const { user, device } = request.caller;
     let bytes: Uint8Array;
@@ -463,6 +504,7 @@ export class RoutineRunner {
       bytes,
       (outcome) => {
         if (outcome instanceof ParleyError) return done(outcome);
+        this.#chargeQuery(task, outcome.costUs);
         let answer: unknown;
         try {
           answer = decodeResponse(form.output, outcome.bytes, request.read);
@@ -471,6 +513,15 @@ export class RoutineRunner {
         }
         done(answer);
       },
+    );
+  }
+
+  /** The budget for reads also pays for the queries of resumes and writes, which never wait for it. */
+  #chargeQuery({ context: { caller }, searchAccount }: RoutineTask, costUs: number): void {
+    if (caller === '') return;
+    this.#options.work.charge(
+      searchAccount ?? toReadAccount(caller),
+      computeTimeCost(costUs / 1000),
     );
   }
 }

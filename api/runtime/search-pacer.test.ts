@@ -11,7 +11,11 @@ describe('search slices', () => {
     const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
     const work = new WorkBudget(DEFAULT_LIMITS, clock, new VirtualTime());
     const search = (userId: string, entitiesRead = 0): Promise<void> =>
-      runSearchSlice({ work, clock }, { userId, entitiesRead }, () => void (nowMs += 50));
+      runSearchSlice(
+        { work, clock },
+        { account: `search:${userId}`, entitiesRead },
+        () => void (nowMs += 50),
+      );
     while (!work.isThrottled('search:ann') && nowMs < 5000) await search('ann');
     assert.deepEqual([work.isThrottled('search:ann'), work.isThrottled('ann')], [true, false]);
     await assert.rejects(search('ann', 2_000_000), { reason: 'RATE_LIMITED' });

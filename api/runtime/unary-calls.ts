@@ -51,7 +51,7 @@ export class UnaryCalls {
   }
 
   runRoutine<T>(routine: Routine<T>, context: CallerContext): Promise<T> {
-    const { caller, address, isLocal, serviceToken, signal } = context;
+    const { caller, address, isLocal, serviceToken, signal, isRead } = context;
     return new Promise((resolve, reject) => {
       this.#runner.run(
         routine,
@@ -60,7 +60,7 @@ export class UnaryCalls {
           // The runner passes the routine's result through unchanged.
           else resolve(outcome as T);
         },
-        { address, isLocal, caller: caller?.userId ?? '', serviceToken, signal },
+        { address, isLocal, caller: caller?.userId ?? '', serviceToken, signal, isRead },
       );
     });
   }

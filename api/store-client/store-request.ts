@@ -7,6 +7,8 @@ export interface QueryResponse {
   readonly bytes: Uint8Array;
   /** The shard's log index at which the result was read. */
   readonly index: number;
+  /** The store's estimated time for the query. */
+  readonly costUs: number;
 }
 
 export type Callback<T> = (outcome: T | ParleyError) => void;

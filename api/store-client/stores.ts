@@ -423,7 +423,12 @@ export class Stores implements Metered {
     }
     this.#pending.delete(pending.request);
     if (kind === RECORD.commit) this.#onCommitted(pending, readCommit(at, slab));
-    else pending.onResult?.({ bytes: this.#retainPayload(at, slab), index: positionAt(slab, at) });
+    else
+      pending.onResult?.({
+        bytes: this.#retainPayload(at, slab),
+        index: positionAt(slab, at),
+        costUs: extraAt(slab, at),
+      });
   }
 
   #onCommitted(

@@ -85,7 +85,7 @@ export class PresenceGateway {
         },
         query: (_header, _request, done) => {
           counts.queries++;
-          time.soon(() => done({ bytes, index: 0 }));
+          time.soon(() => done({ bytes, index: 0, costUs: 0 }));
         },
       },
       scopes: { isEnabled: () => true },

@@ -69,8 +69,11 @@ export type PresenceNotifier = (change?: {
 
 /** Must be called exactly once, in any later event loop iteration. */
 export interface QueryReply {
-  /** `position` is the shard's log index at the time of the read, or 0 if the response spans several shards. */
-  result(payload: Uint8Array, position: number): void;
+  /**
+   * `position` is the shard's log index at the time of the read, or 0 if the response spans several shards. `costUs`
+   * comes from the query's meter (read-meter.ts).
+   */
+  result(payload: Uint8Array, position: number, costUs?: number): void;
   error(error: ErrorFields): void;
 }
 

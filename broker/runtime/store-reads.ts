@@ -38,6 +38,7 @@ import { readLogAfter, type UnflushedLog } from './journal/read-log.ts';
 import type { LogPage } from './journal/log-page.ts';
 import { toExtent, type BlockReads, type Extent } from './rows/block-reads.ts';
 import type { Overlays, StoredOverlay } from './rows/overlays.ts';
+import { ReadMeter } from './read-meter.ts';
 import type { Shard } from './shard/shard.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
@@ -91,23 +92,35 @@ interface Change {
   readonly changeSequence: number;
 }
 
-export class StoreReads {
-  readonly #deps: StoreReadsDependencies;
-  #epoch = 0;
-  #storedReads = 0;
+interface SharedState {
+  epoch: number;
+  storedReads: number;
+}
 
-  constructor(deps: StoreReadsDependencies) {
+export class StoreReads {
+  readonly meter: ReadMeter = new ReadMeter();
+  readonly #deps: StoreReadsDependencies;
+  /** The state that all of a store's queries share. */
+  readonly #shared: SharedState;
+
+  constructor(deps: StoreReadsDependencies, shared: SharedState = { epoch: 0, storedReads: 0 }) {
     this.#deps = deps;
+    this.#shared = shared;
+  }
+
+  /** Returns the same reads with a meter of their own. */
+  forQuery(): StoreReads {
+    return new StoreReads(this.#deps, this.#shared);
   }
 
   /** All shards share one epoch, but a shard that this store does not hold has none. That may be the first shard. */
   get epoch(): number {
     const { local, shards, epoch } = this.#deps;
     // Most queries read the epoch, so they must not visit every shard.
-    if (this.#epoch === epoch) return epoch;
+    if (this.#shared.epoch === epoch) return epoch;
     for (const { machine } of local?.units ?? shards)
-      this.#epoch = Math.max(this.#epoch, machine.settings.epoch);
-    return this.#epoch;
+      this.#shared.epoch = Math.max(this.#shared.epoch, machine.settings.epoch);
+    return this.#shared.epoch;
   }
 
   /** The operator's retention period, or 0 if there is none. */
@@ -152,6 +165,7 @@ export class StoreReads {
    */
   async loadConversation(raw: Uint8Array): Promise<ConversationView | undefined> {
     const { machine, shard } = this.#getShardById(raw);
+    this.meter.countConversations(1);
     while (!machine.isResident(raw)) await this.#load(machine, raw);
     this.#assertServing(shard, raw);
     return machine.view(raw);
@@ -162,6 +176,7 @@ export class StoreReads {
     raws: readonly Uint8Array[],
     each: (i: number, view: ConversationView | undefined) => void,
   ): Promise<void> {
+    this.meter.countConversations(raws.length);
     const missing = raws.filter((raw) => !this.#getShardById(raw).machine.isResident(raw));
     await Promise.all(missing.map((raw) => this.#load(this.#getShardById(raw).machine, raw)));
     for (const [i, raw] of raws.entries()) {
@@ -239,6 +254,7 @@ export class StoreReads {
       const stored = await this.#readStored((reads) =>
         reads.readChanges(extent.conversation, cursor, limit),
       );
+      this.meter.countDiskRead(stored.length);
       for (const change of stored)
         if (change.target <= through && !newer.has(change.target)) changes.push(change);
       isWhole = stored.length < limit;
@@ -252,6 +268,7 @@ export class StoreReads {
   async readThreadIndexes(raws: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     if (raws[0] === undefined) return [];
     const { overlays } = this.#getShardById(raws[0]);
+    this.meter.countDiskRead(raws.length);
     return this.#readStored((reads) => reads.readThreadIndexes(raws, overlays));
   }
 
@@ -297,6 +314,7 @@ export class StoreReads {
     const times = new Map<Uint8Array, number>();
     const unknown: Uint8Array[] = [];
     const reaches = sinceIndex >= heads.floor;
+    this.meter.countRows(conversations.length / 16);
     for (let at = 0; at < conversations.length; at += 16) {
       const raw = conversations.subarray(at, at + 16);
       const last = heads.getLastChange(raw, user);
@@ -490,12 +508,13 @@ export class StoreReads {
 
   async #loadExtent(raw: Uint8Array): Promise<Extent | undefined> {
     const view = await this.loadConversation(raw);
-    return view === undefined ? undefined : toExtent(view);
+    return view === undefined ? undefined : toExtent(view, this.meter);
   }
 
   /** Returns rows [from, through] with their overlays. */
   async #readCurrentRows(extent: Extent, from: number, through: number): Promise<CurrentRow[]> {
     if (from > through) return [];
+    this.meter.countRows(through - from + 1);
     const { reads } = this.#deps;
     const { conversation } = extent;
     // Get the erasures first, because a flush may finish and discard them while we are still reading a block from
@@ -527,12 +546,12 @@ export class StoreReads {
 
   /** Reads from the state store, or rejects if too many reads are already waiting. */
   async #readStored<T>(read: (reads: BlockReads) => Promise<T>): Promise<T> {
-    if (this.#storedReads >= STORED_READS_MAX) throw this.#overloadedError();
-    this.#storedReads++;
+    if (this.#shared.storedReads >= STORED_READS_MAX) throw this.#overloadedError();
+    this.#shared.storedReads++;
     try {
       return await read(this.#deps.reads);
     } finally {
-      this.#storedReads--;
+      this.#shared.storedReads--;
     }
   }
 
@@ -543,6 +562,7 @@ export class StoreReads {
   #awaitLoad(load: (done: () => void) => void): Promise<void> {
     const { residency } = this.#deps;
     if (residency.waiting >= PENDING_LOADS_MAX) return Promise.reject(this.#overloadedError());
+    this.meter.countLoad();
     return new Promise((done) => load(done));
   }
 

@@ -44,27 +44,22 @@ interface QueryResult {
 type Handler = (context: ReadContext, request: Uint8Array) => Promise<QueryResult>;
 
 class QueryService {
-  readonly #reads: StoreReads;
   readonly #handlers: ReadonlyMap<QueryNumber, Handler>;
 
-  constructor(reads: StoreReads, all: Reads) {
-    this.#reads = reads;
+  constructor(all: Reads) {
     const methods = Object.keys(QUERY) as QueryMethod[];
     this.#handlers = new Map(methods.map((method) => [QUERY[method], createHandler(method, all)]));
   }
 
   /** Rejects with a ParleyError. Any other error type indicates an internal failure in this process. */
-  async handle({
-    method,
-    caller: user,
-    device,
-    request,
-    notifyPresence,
-  }: Query): Promise<QueryResult> {
+  async handle(
+    { method, caller: user, device, request, notifyPresence }: Query,
+    reads: StoreReads,
+  ): Promise<QueryResult> {
     const handler = this.#handlers.get(method as QueryNumber);
     if (handler === undefined)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', `this broker does not support query ${method}`);
-    return handler({ reads: this.#reads, caller: { user, device }, notifyPresence }, request);
+    return handler({ reads, caller: { user, device }, notifyPresence }, request);
   }
 }
 
@@ -72,7 +67,7 @@ class QueryService {
 export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
   const presence = new PresenceTracker(clock);
   const previews = new LivePreviews(clock);
-  const service = new QueryService(reads, createReads(clock, presence, previews));
+  const service = new QueryService(createReads(clock, presence, previews));
   return {
     expire: () => {
       presence.expire();
@@ -86,15 +81,17 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
           log.error('a query failed', { method: query.method, cause: String(error.cause) });
         reply.error(error);
       };
-      service.handle(query).then(({ encode, index }) => {
+      const metered = reads.forQuery();
+      service.handle(query, metered).then(({ encode, index }) => {
         let response: Uint8Array;
         try {
           response = encode();
         } catch (error) {
           return failed(error);
         }
+        metered.meter.countResponse(response.length);
         // Reply synchronously, because the next page reuses the buffer.
-        reply.result(response, index);
+        reply.result(response, index, metered.meter.costUs);
       }, failed);
     },
   };

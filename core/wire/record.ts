@@ -78,8 +78,8 @@ export const RECORD = {
    */
   commit: 16,
   /**
-   * From a store to a gateway. `position` is the shard's log index at the time of the read. Payload: the public API's
-   * protobuf response.
+   * From a store to a gateway. `position` is the shard's log index at the time of the read. `extra` is the store's
+   * estimated time for the query in microseconds, or 0 if the store is older. Payload: the public API's protobuf response.
    */
   result: 17,
   /** From a store to a gateway. Payload: an error written by `encodeError` (link-payload.ts). */

@@ -2,6 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { badField } from '../../api/validation/field-errors.ts';
 import type { BackendAccess, ReadTarget } from '../../api/runtime/backend-access.ts';
+import type { QueryResponse } from '../../api/store-client/store-request.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError, retryError } from '../../core/errors.ts';
@@ -17,7 +18,7 @@ import {
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { toRejection } from './grpc-calls.ts';
 import type { ApplicationWork } from '../../api/admission/application-work.ts';
-import { computeResponseCost } from '../../api/admission/work-budget.ts';
+import { computeResponseCost, computeTimeCost } from '../../api/admission/work-budget.ts';
 import { countDecodedElements } from '../../api/codecs/decode-request.ts';
 import { FairPool } from '../../core/concurrency/fair-pool.ts';
 import { CursorSchema, RowSchema } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -54,11 +55,11 @@ export function createRowReader(
           await rejectBareId(access, target);
         throw thrown;
       });
-    const bytes = await new Promise<Uint8Array>((resolve, reject) =>
+    const { bytes, costUs } = await new Promise<QueryResponse>((resolve, reject) =>
       stores.query(
         { number: QUERY['Messages.ListRows'], key, user: NO_ID, device: NO_ID },
         getCodec(ListRowsRequestSchema).encode({ conversationId, ...range }),
-        (outcome) => (outcome instanceof ParleyError ? reject(outcome) : resolve(outcome.bytes)),
+        (outcome) => (outcome instanceof ParleyError ? reject(outcome) : resolve(outcome)),
       ),
     );
     const opened = getCodec(ListRowsResponseSchema).open(bytes);
@@ -67,7 +68,8 @@ export function createRowReader(
       cursor: opened.cursor && getCodec(CursorSchema).decode(opened.cursor),
     };
     const { userIds, elements } = await listUsers(withIds ? page.rows : []);
-    work.chargeApplication(application, READ_COST + computeResponseCost(bytes.length, elements));
+    const cost = computeResponseCost(bytes.length, elements) + computeTimeCost(costUs / 1000);
+    work.chargeApplication(application, READ_COST + cost, true);
     if (!withIds) return { ...page, conversationKey: '', users: {} };
     return { ...page, conversationKey, users: await access.formatUsers(application, userIds) };
   };
@@ -80,7 +82,7 @@ export function createRowReader(
   });
   const readInTurn: typeof read = (target, range) =>
     turns.run(String(target.application), async () => {
-      await new Promise<void>((resolve) => void work.enqueue(target.application, resolve));
+      await new Promise<void>((resolve) => void work.enqueue(target.application, resolve, true));
       return read(target, range);
     });
   return (target, range, done) => {

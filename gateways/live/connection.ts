@@ -8,6 +8,7 @@ import {
   ANONYMOUS_SMALL_BYTES,
   computeRequestCost,
   computeResponseCost,
+  toReadAccount,
   type WorkBudget,
 } from '../../api/admission/work-budget.ts';
 import type { OverloadReport } from './overload-report.ts';
@@ -486,7 +487,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     });
   }
 
-  #runRoutine({ routine, done, isSync, refresh }: Extract<Effect, { is: 'run' }>): void {
+  #runRoutine({ routine, done, isSync, isRead, refresh }: Extract<Effect, { is: 'run' }>): void {
     const { runner } = this.#host;
     this.#routineCount++;
     const finish = this.#wrapCallback<unknown>((outcome, nowMs) => {
@@ -501,6 +502,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       runner.run(routine, onDone, {
         address: this.socket.address,
         caller: this.protocol.caller?.userId ?? '',
+        isRead,
         onStep: () => this.perform(),
         waitForSpace: (go) => this.waitForSpace(go),
       });
@@ -517,8 +519,10 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   #writeResult({ id, method, response }: Extract<Effect, { is: 'result' }>): void {
     const { format } = this.socket;
     const elementsBefore = countDecodedElements();
-    const isJsonPage = format === 'json' && method !== undefined && METHOD_RULES[method].paged;
-    const rejection = isJsonPage ? this.#host.work.checkPage(this.account) : undefined;
+    const rule = method === undefined ? undefined : METHOD_RULES[method];
+    const account = rule?.isRead === true ? toReadAccount(this.account) : this.account;
+    const isJsonPage = format === 'json' && rule?.paged === true;
+    const rejection = isJsonPage ? this.#host.work.checkPage(account) : undefined;
     let result: Buffer;
     try {
       result =
@@ -531,7 +535,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       result = encodeFrame(format, errorFrame(id, error));
     }
     const elements = countDecodedElements() - elementsBefore;
-    this.#host.work.charge(this.account, computeResponseCost(result.length, elements));
+    this.#host.work.charge(account, computeResponseCost(result.length, elements));
     // Release the response buffer. The frame has its own copy, unless it was built in place around the response.
     if (response instanceof Uint8Array) this.#host.stores.release(response);
     if (this.socket.reply === undefined) {

@@ -18,6 +18,8 @@ import type {
   Conversations,
 } from './broker-queries.ts';
 import type { QuarantineItem } from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
+import { computeTimeCost } from '../../api/admission/work-budget.ts';
+import { getWorkContext } from '../system/work-context.ts';
 import { decodeInSlices } from '../system/time-slices.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
 import type { Caller, Commit } from '../../api/methods/caller.ts';
@@ -85,10 +87,13 @@ export class BrokerClient {
     const { method, key, request, caller } = query;
     const header = { number: QUERY[method], key, user: caller.user, device: caller.device };
     const codec = getCodec<Queries[M]['request']>(QUERY_SCHEMAS[method].input);
+    const owner = getWorkContext();
     return this.#request((done) =>
-      this.#stores.query(header, codec.encode(request), (outcome) =>
-        done(outcome instanceof ParleyError ? outcome : outcome.bytes),
-      ),
+      this.#stores.query(header, codec.encode(request), (outcome) => {
+        if (outcome instanceof ParleyError) return done(outcome);
+        owner.charge?.(computeTimeCost(outcome.costUs / 1000));
+        done(outcome.bytes);
+      }),
     );
   }
 

@@ -82,7 +82,7 @@ class Cluster {
         this.states += response.states?.length ?? 0;
         const answer = output.encode(response as Uint8Array).slice();
         this.beforeResponse?.();
-        done({ bytes: answer, index: 0 });
+        done({ bytes: answer, index: 0, costUs: 0 });
       });
     };
     const getLeadersVersion = (): number => this.leader + 2 * this.apart.size;

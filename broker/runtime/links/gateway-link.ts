@@ -365,11 +365,11 @@ export class GatewayLink implements Outlet, Responder {
       return was && !this.#isClosed;
     };
     return {
-      result: (payload, position) => {
+      result: (payload, position, costUs = 0) => {
         if (!once()) return;
         if (advancesSyncPosition(method)) this.feed.settle();
         if (this.#options.link.bytesUnderWay <= RESULT_BYTES_MAX)
-          this.out.write({ kind: RECORD.result, request, position }, payload);
+          this.out.write({ kind: RECORD.result, request, position, extra: costUs }, payload);
         else this.#rejectQuery(request);
       },
       error: (error) => {

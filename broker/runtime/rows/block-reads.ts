@@ -10,6 +10,7 @@ import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts
 import { blockRange, changeRange, readChangeKey } from '../../../storage-engine/keys.ts';
 import type { BucketView, ConversationView } from '../../conversation/contract.ts';
 import type { MergeRequest } from '../flush/block-merge.ts';
+import type { ReadMeter } from '../read-meter.ts';
 import { OVERLAYS_CACHED_MAX, type BlockCache } from './block-cache.ts';
 import type { HotTail } from './hot-tail.ts';
 import {
@@ -38,11 +39,13 @@ export interface Extent {
   readonly head: number;
   readonly buckets: readonly BucketView[];
   readonly overlayCount: number;
+  /** The meter of the query that reads. */
+  readonly meter?: ReadMeter | undefined;
 }
 
-export function toExtent(view: ConversationView): Extent {
+export function toExtent(view: ConversationView, meter?: ReadMeter): Extent {
   const { head, buckets, overlayCount } = view;
-  return { conversation: view.conversation.slice(), head, buckets, overlayCount };
+  return { conversation: view.conversation.slice(), head, buckets, overlayCount, meter };
 }
 
 interface BlockReadsOptions {
@@ -129,6 +132,7 @@ export class BlockReads {
     const range = isWhole ? [1, extent.head] : [from, through];
     const { generation } = cache;
     const read = await this.#loadOverlays(extent.conversation, range[0] ?? 1, range[1] ?? 1);
+    extent.meter?.countDiskRead(read.size);
     if (isWhole && generation === cache.generation) cache.setOverlays(cached, read);
     return read;
   }
@@ -192,6 +196,7 @@ export class BlockReads {
     let entries = await readFrom(nearest);
     // Only the stub of an archived segment can start earlier and still cover these rows.
     if (entries.length === 0 && nearest > firstSequence) entries = await readFrom(firstSequence);
+    extent.meter?.countDiskRead(entries.length);
     return entries.map(({ value }) => value);
   }
 

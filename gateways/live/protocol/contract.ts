@@ -46,6 +46,8 @@ export type Effect =
       readonly done: Done<unknown>;
       /** True for a resume or check, which waits for its turn in the sync queue. */
       readonly isSync?: boolean;
+      /** True for a call that only reads. */
+      readonly isRead?: boolean;
       /** Set for a token refresh, which waits for those of other connections unless it is urgent. */
       readonly refresh?: 'batched' | 'urgent' | undefined;
     }

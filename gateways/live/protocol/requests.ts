@@ -67,6 +67,8 @@ export class Requests {
   readonly #isOpen: () => boolean;
   readonly #onListed: (position: SyncPosition) => void;
   #inFlight = 0;
+  /** Reads can wait for their work budget, so they have an in-flight limit of their own. */
+  #readsInFlight = 0;
   #pagesInFlight = 0;
   /**
    * Page requests that are waiting for earlier ones to complete. They count toward the in-flight limit, so this queue
@@ -95,7 +97,7 @@ export class Requests {
   }
 
   get isIdle(): boolean {
-    return this.#inFlight === 0;
+    return this.#inFlight === 0 && this.#readsInFlight === 0;
   }
 
   get nextMs(): number {
@@ -104,7 +106,7 @@ export class Requests {
 
   send(id: number, request: SendRequest): void {
     if (id <= 0) throw badField('id', 'is required: every send gets a reply');
-    this.#checkInFlight();
+    this.#checkInFlight(this.#inFlight);
     this.#context.admitFrame('Messages.Send', this.#caller());
     const address = toSendAddress(this.#parseRecipient(request.to), this.#caller(), this.#context);
     const send = prepareSend(request, this.#caller(), this.#context, address);
@@ -121,22 +123,25 @@ export class Requests {
 
   call(id: number, call: CallFrame): void {
     if (id <= 0) throw badField('id', 'is required: every call gets a reply');
-    this.#checkInFlight();
     const method = parseMethod(call.method);
+    const { isRead, paged: isOfPages } = METHOD_RULES[method];
+    this.#checkInFlight(isRead ? this.#readsInFlight : this.#inFlight);
     const caller = this.#caller();
     this.#context.admitFrame(method, caller);
     const request = this.#context.readRequest(method, call.request);
     const routine = dispatch(method, request, caller, this.#context);
-    this.#inFlight++;
-    const isOfPages = METHOD_RULES[method].paged;
+    if (isRead) this.#readsInFlight++;
+    else this.#inFlight++;
     const refresh = method === 'Auth.Refresh' ? this.#classifyRefresh(caller) : undefined;
     const begin = (): void =>
       this.#emit({
         is: 'run',
         routine,
         refresh,
+        isRead,
         done: (outcome) => {
-          this.#inFlight--;
+          if (isRead) this.#readsInFlight--;
+          else this.#inFlight--;
           if (!this.#isOpen()) return;
           if (outcome instanceof ParleyError) this.#reject(id, outcome);
           else this.#respond(id, method, outcome as CallOutcome);
@@ -394,9 +399,8 @@ export class Requests {
     this.#emit({ is: 'frame', frame: errorFrame(id, error) });
   }
 
-  #checkInFlight(): void {
-    if (this.#inFlight >= this.#context.limits.inflightRequestsMax)
-      throw inFlightExceeded('requests');
+  #checkInFlight(count: number): void {
+    if (count >= this.#context.limits.inflightRequestsMax) throw inFlightExceeded('requests');
   }
 
   #getLane(conversationId: string): Lane {

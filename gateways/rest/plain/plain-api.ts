@@ -206,7 +206,7 @@ export class PlainApi {
     handleUpload?: PlainRoute['handleUpload'],
   ): void {
     const required = known.filter((name) => REQUIRED_FIELDS[path]?.includes(name));
-    const policy = verb === 'GET' ? SIGNED_IN : WRITE_POLICIES[path];
+    const policy = verb === 'GET' ? { ...SIGNED_IN, isRead: true } : WRITE_POLICIES[path];
     invariant(policy !== undefined, 'plain.route-has-policy', { path });
     const { callers } = policy;
     this.#routes.set(`${verb} ${path}`, {

@@ -5,8 +5,12 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import type { ApplicationWork } from '../../../api/admission/application-work.ts';
+import {
+  toApplicationAccount,
+  type ApplicationWork,
+} from '../../../api/admission/application-work.ts';
 import type { ServerMethod } from '../../../api/codecs/server-methods.ts';
+import { hasRule, METHOD_RULES } from '../../../api/methods/method-table.ts';
 import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import { FairPool } from '../../../core/concurrency/fair-pool.ts';
@@ -27,9 +31,16 @@ const LISTS_AT_ONCE = 8;
 const START_COST = 256 * 1024;
 const LIST_WAIT_MS_MAX = 10_000;
 
+/** Selects one of an application's two work budgets. */
+export interface Payer {
+  readonly application: ApplicationId;
+  readonly isRead: boolean;
+}
+
 /** Such a call can be abandoned at any point. */
-export function isReadOnly({ scope }: ServerMethod): boolean {
-  return scope.endsWith(':read');
+export function isReadOnly({ descriptor }: ServerMethod): boolean {
+  const name = `Server.${descriptor.name}`;
+  return hasRule(name) && METHOD_RULES[name].isRead;
 }
 
 export class CallScheduler {
@@ -59,23 +70,25 @@ export class CallScheduler {
 
   run<T>(application: ApplicationId, method: ServerMethod, call: () => Promise<T>): Promise<T> {
     const lateMs = performance.now() + LATE_MS;
+    const payer = { application, isRead: isReadOnly(method) };
     const start = async (): Promise<T> => {
-      await this.#work.waitForApplication(application);
-      return runInWorkContext(this.#createContext(application, method, lateMs), call);
+      await this.#work.waitForApplication(application, payer.isRead);
+      return runInWorkContext(this.#createContext(payer, lateMs), call);
     };
     const { name, output } = method.descriptor;
     const returnsList = output.fields.some((one) => one.fieldKind === 'list' && one.message);
     return returnsList && this.#work.isLimited(application)
       ? this.#lists.run(`${application} ${name}`, async () => {
           // Calls that start together would run their first slices without a pause between them.
-          if (this.#pauses.isRunning(String(application)))
-            await this.#pause(application, START_COST, 0);
+          if (this.#pauses.isRunning(toApplicationAccount(application, payer.isRead)))
+            await this.#pause(payer, START_COST, 0);
           return start();
         })
       : start();
   }
 
-  #createContext(application: ApplicationId, method: ServerMethod, lateMs: number): WorkContext {
+  #createContext(payer: Payer, lateMs: number): WorkContext {
+    const { application, isRead } = payer;
     const work = this.#work;
     const owner = `backend of ${application}`;
     const isAlone = (): boolean => work.activity.isAlone(application);
@@ -83,37 +96,37 @@ export class CallScheduler {
     const checkDeadline = (marginMs = 0): ParleyError | undefined =>
       performance.now() + marginMs < lateMs || isAlone()
         ? undefined
-        : work.createError(application);
+        : work.createError(application, isRead);
     const pacer = {
       spent: 0,
       capacity: BURST_MS * work.costPerMs,
       checkDeadline,
-      pauseInFull: (cost: number) => this.#pause(application, cost, Infinity),
+      pauseInFull: (cost: number) => this.#pause(payer, cost, Infinity),
       pause: async (cost: number, shareMax: number) => {
-        const lateError = isReadOnly(method) ? checkDeadline() : undefined;
+        const lateError = isRead ? checkDeadline() : undefined;
         if (lateError !== undefined) throw lateError;
-        await this.#pause(application, cost, (lateMs - performance.now()) * shareMax);
+        await this.#pause(payer, cost, (lateMs - performance.now()) * shareMax);
       },
     };
     const charge = (cost: number): void => {
       pacer.spent += cost;
-      work.chargeApplication(application, cost);
+      work.chargeApplication(application, cost, isRead);
     };
     return { owner, isAlone, charge, pacer };
   }
 
   /**
-   * An application's pauses run one after another. Independent timers would expire together on a busy thread, and the
+   * The pauses of one budget run one after another. Independent timers would expire together on a busy thread, and the
    * slices of all its calls would then run without a gap.
    */
-  async #pause(application: ApplicationId, cost: number, waitMsMax: number): Promise<void> {
+  async #pause({ application, isRead }: Payer, cost: number, waitMsMax: number): Promise<void> {
     const fullMs = cost / this.#work.costPerMs / PEAK_FACTOR;
     const untilMs = performance.now() + waitMsMax;
-    await this.#pauses.run(String(application), async () => {
+    await this.#pauses.run(toApplicationAccount(application, isRead), async () => {
       // The slice that the previous pause released runs first.
       await setImmediate();
       if (this.#work.activity.isAlone(application)) return;
-      const isAtBaseRate = waitMsMax === Infinity || this.#work.isInDebt(application);
+      const isAtBaseRate = waitMsMax === Infinity || this.#work.isInDebt(application, isRead);
       const pauseMs = isAtBaseRate
         ? fullMs * PEAK_FACTOR
         : Math.max(fullMs / HURRY_FACTOR, Math.min(fullMs, untilMs - performance.now()));

@@ -190,11 +190,12 @@ describe('the dispatcher of the server-side API', () => {
     );
   });
 
-  it('rejects calls over the in-flight limit until others finish', async () => {
+  it('rejects calls over the in-flight limit until others finish, and counts reads apart', async () => {
     const { call } = createFixture();
     const running = Array.from({ length: 512 }, () => call('GetUser'));
-    await assert.rejects(call('GetUser'), { reason: 'OVERLOADED' });
-    await Promise.all(running);
+    const [read, send] = [call('GetUser'), call('SendMessage')];
+    await assert.rejects(read, { reason: 'OVERLOADED' });
+    await Promise.all([...running, send]);
     await call('GetUser');
   });
 });

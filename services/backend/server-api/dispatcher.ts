@@ -35,7 +35,7 @@ import type { ApplicationWork } from '../../../api/admission/application-work.ts
 import { computeRequestCost, computeResponseCost } from '../../../api/admission/work-budget.ts';
 import { decodeError } from '../../../core/wire/link-payload.ts';
 import { getWorkContext } from '../../../platform/system/work-context.ts';
-import { CallScheduler, isReadOnly } from './call-scheduler.ts';
+import { CallScheduler, isReadOnly, type Payer } from './call-scheduler.ts';
 import { decodeInSlices, encodeInSlices } from '../../../platform/system/time-slices.ts';
 
 interface DispatcherOptions {
@@ -74,6 +74,8 @@ export class ServerApiDispatcher implements ServerApiPort {
   readonly #tokens = new Map<string, Promise<ServiceToken>>();
   #cachedMs = -Infinity;
   readonly #calls = new SharedCapacity<CallOwner>(CALLS_MAX);
+  /** Reads can wait for their work budget, so they are counted apart from the other calls. */
+  readonly #reads = new SharedCapacity<CallOwner>(CALLS_MAX);
   readonly #bytes = new SharedCapacity<CallOwner>(BYTES_MAX);
 
   constructor(options: DispatcherOptions) {
@@ -88,30 +90,36 @@ export class ServerApiDispatcher implements ServerApiPort {
     if (method === undefined)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${call.method}`);
     const bytes = call.request.length;
-    const token = await this.#runLimited(Symbol('unverified'), bytes, () =>
+    const isRead = isReadOnly(method);
+    const token = await this.#runLimited(Symbol('unverified'), { bytes, isRead }, () =>
       this.#verifyToken(call.serviceToken),
     );
     // Receiving a body is work too, and an application in debt waits before its next body is read.
     if (!this.#bytes.canTake(token.application, bytes))
-      this.#options.work.chargeApplication(token.application, bytes);
-    return this.#runLimited(token.application, bytes, () =>
+      this.#options.work.chargeApplication(token.application, bytes, isRead);
+    return this.#runLimited(token.application, { bytes, isRead }, () =>
       this.#scheduler.run(token.application, method, () => this.#dispatch(method, call, token)),
     );
   }
 
-  async #runLimited<T>(owner: CallOwner, bytes: number, work: () => Promise<T>): Promise<T> {
-    if (!this.#calls.canTake(owner) || !this.#bytes.canTake(owner, bytes))
+  async #runLimited<T>(
+    owner: CallOwner,
+    { bytes, isRead }: { readonly bytes: number; readonly isRead: boolean },
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const calls = isRead ? this.#reads : this.#calls;
+    if (!calls.canTake(owner) || !this.#bytes.canTake(owner, bytes))
       throw retryError(
         'OVERLOADED',
         'too many server-side API calls are in flight: retry with fewer concurrent calls',
         100,
       );
-    this.#calls.take(owner);
+    calls.take(owner);
     this.#bytes.take(owner, bytes);
     try {
       return await work();
     } finally {
-      this.#calls.release(owner);
+      calls.release(owner);
       this.#bytes.release(owner, bytes);
     }
   }
@@ -125,16 +133,17 @@ export class ServerApiDispatcher implements ServerApiPort {
     if (application === undefined)
       throw new ParleyError('TOKEN_INVALID', 'this service token is unknown or revoked');
     const audited = { method, tokenId: token.tokenId, address: call.address };
+    const payer = { application: application.id, isRead: isReadOnly(method) };
     let request: object;
     let checked: CheckedRequest | undefined;
     try {
       requireScope(token, method.scope);
       if (call.request.length > INLINE_BYTES_MAX) {
-        checked = await this.#checkLargeRequest(call, application.id);
+        checked = await this.#checkLargeRequest(call, payer);
         request = await decodeInSlices(method.input, checked.converted ?? call.request);
         const lateError = getWorkContext().pacer?.checkDeadline();
         if (lateError !== undefined) throw lateError;
-      } else request = this.#decodeSmallRequest(method, call, application.id);
+      } else request = this.#decodeSmallRequest(method, call, payer);
       request = applySafetyHeaders(method.descriptor, request, call);
     } catch (thrown) {
       const error = toDecodeError(thrown);
@@ -169,37 +178,41 @@ export class ServerApiDispatcher implements ServerApiPort {
     if (etag !== '') headers['etag'] = `"${etag}"`;
     if (replayed || response.replayed === true) headers['idempotent-replayed'] = 'true';
     const encoded = await encodeInSlices(method.output, response);
-    return { ...(await this.#formatResponse(method, call, encoded, application.id)), headers };
+    return { ...(await this.#formatResponse(method, call, encoded, payer)), headers };
   }
 
   #decodeSmallRequest(
     { input }: ServerMethod,
     { request }: ServerApiCall,
-    id: ApplicationId,
+    { application, isRead }: Payer,
   ): object {
     const before = countDecodedElements();
     try {
       return decodeRequest(input, request);
     } finally {
       const cost = computeRequestCost(request.length, countDecodedElements() - before, 1);
-      this.#options.work.chargeApplication(id, cost);
+      this.#options.work.chargeApplication(application, cost, isRead);
     }
   }
 
   /** Requests that arrive together all pass admission, so each checks the budget again after the previous one is charged. */
-  async #checkLargeRequest(call: ServerApiCall, id: ApplicationId): Promise<CheckedRequest> {
+  async #checkLargeRequest(
+    call: ServerApiCall,
+    { application, isRead }: Payer,
+  ): Promise<CheckedRequest> {
     const { codecs, work } = this.#options;
     for (;;) {
       const checked = await codecs.use(async (codec) => {
-        if (work.isInDebt(id)) return undefined;
+        if (work.isInDebt(application, isRead)) return undefined;
         const result = await codec.checkRequest(call);
-        work.chargeApplication(id, result.cost);
+        work.chargeApplication(application, result.cost, isRead);
         return result;
       });
       if (checked?.error !== undefined) throw decodeError(checked.error);
       if (checked !== undefined) return checked;
-      await work.waitForApplication(id);
-      if (getWorkContext().pacer?.checkDeadline(START_MARGIN_MS)) throw work.createError(id);
+      await work.waitForApplication(application, isRead);
+      if (getWorkContext().pacer?.checkDeadline(START_MARGIN_MS))
+        throw work.createError(application, isRead);
     }
   }
 
@@ -207,17 +220,17 @@ export class ServerApiDispatcher implements ServerApiPort {
     method: ServerMethod,
     call: ServerApiCall,
     response: Uint8Array,
-    id: ApplicationId,
+    { application, isRead }: Payer,
   ): Promise<Omit<ServerApiResult, 'headers'>> {
     const { codecs, work } = this.#options;
-    work.chargeApplication(id, computeResponseCost(response.length, 0));
+    work.chargeApplication(application, computeResponseCost(response.length, 0), isRead);
     if (call.acceptsJson !== true || response.length <= INLINE_BYTES_MAX) return { response };
     return codecs
       .use((codec) => codec.formatResponse(call.method, response))
       .then(
         (json) => ({ response: json, isJson: true }),
         (error: unknown) => {
-          if (isReadOnly(method)) throw error;
+          if (isRead) throw error;
           // The call has taken effect, so the transport converts the response if no thread is available.
           return { response };
         },

@@ -238,7 +238,7 @@ export class ImportServer {
         queries.query(
           { method, caller, device, request },
           {
-            result: (bytes, index) => done({ bytes: bytes.slice(), index }),
+            result: (bytes, index, costUs = 0) => done({ bytes: bytes.slice(), index, costUs }),
             error: ({ reason, message }) => done(new ParleyError(reason, message)),
           },
         ),

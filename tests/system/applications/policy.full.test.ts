@@ -400,6 +400,7 @@ describe("an application's permissions", function () {
     await shop.backend.call('GET users/buyer');
     await buyer.send(order.conversationId);
     await seller.rest.call('GET /v1/users/me');
+    await seller.send(order.conversationId);
     await assert.rejects(seller.send(order.conversationId), {
       reason: 'RATE_LIMITED',
       message: /limit of 1 .* each user/,
@@ -407,6 +408,8 @@ describe("an application's permissions", function () {
     await shop.backend.call('GET users/buyer');
     await shop.backend.call('GET users/seller');
     assert.equal((await shop.backend.request('GET users/buyer')).status, 429);
+    // Reads have their own count.
+    for (let i = 0; i < 3; i++) assert.equal(await stream.publish(names), 'ok');
     assert.match(await stream.publish(names), /RATE_LIMITED/);
     await other.signIn('buyer');
   });
