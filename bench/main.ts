@@ -4,6 +4,9 @@ import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { compareInSlices, compareWholeRuns, type AgainstOptions } from './compare/against.ts';
 import { withLaunch } from '../tests/harness/checkout.ts';
+import { runAged, selectRows, type AgedOptions } from './scenarios/aged/aged.ts';
+import { SIZES } from './scenarios/aged/history.ts';
+import { formatTable } from './scenarios/aged/table.ts';
 import { runClone } from './scenarios/clone.ts';
 import { runClusterLoops } from './scenarios/cluster-loops.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './load/fleet.ts';
@@ -49,10 +52,8 @@ const RATE_SECONDS = 120;
 const TEAM_RATE = 50;
 /** These scenarios start their own servers, or need none. */
 const STANDALONE: Readonly<Record<string, (options: RunOptions) => Promise<Report>>> = {
-  sustained: (options) =>
-    withLaunch(options.checkout === undefined ? {} : { root: options.checkout }, () =>
-      runSustained(options),
-    ),
+  sustained: (options) => withCheckout(options, () => runSustained(options)),
+  aged: (options) => withCheckout(options, () => runAged(options)),
   versus: runVersus,
   clone: runClone,
   'import-job': runImportJob,
@@ -69,11 +70,14 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   rate: { seconds: RATE_SECONDS },
   'push-rows': { rate: TEAM_RATE },
   team: { rate: TEAM_RATE },
-  'channel-search': { messages: 1_000_000 },
   'node-share': { connections: 35_000, rate: 500, warm: 10, turns: 3 },
   'import-job': { messages: 200_000 },
   'new-key': { messages: 1_000_000 },
 };
+
+function withCheckout({ checkout }: RunOptions, run: () => Promise<Report>): Promise<Report> {
+  return withLaunch(checkout === undefined ? {} : { root: checkout }, run);
+}
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -83,6 +87,7 @@ type RunOptions = NodeShareOptions &
   AvailabilityOptions &
   VersusOptions &
   SustainedOptions &
+  AgedOptions &
   AgainstOptions & {
     readonly runs: number;
     readonly profile?: string;
@@ -101,7 +106,8 @@ async function run(name: string, options: RunOptions): Promise<void> {
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
   }
   const report = computeMedians(reports) as Report;
-  printFields(report);
+  if (name === 'aged') process.stderr.write(formatTable(report));
+  else printFields(report);
   const durability = options.centrifugo ? 'none' : 'synced before commit';
   const terms = { durability, tls: options.tls, replicas: options.nodes };
   print(JSON.stringify({ scenario: name, ...terms, options, ...report }));
@@ -237,8 +243,18 @@ function checkComparison(name: string, options: RunOptions): void {
     program.error('only versus takes several libraries: use --against-library');
   if (options.turns === 0 && (name === 'versus' || isSendLoad(name)))
     program.error('--turns must be at least 1');
-  if (options.profile !== undefined && name !== 'sustained' && !Object.hasOwn(SCENARIOS, name))
+  if (
+    options.profile !== undefined &&
+    !['sustained', 'aged', ...Object.keys(SCENARIOS)].includes(name)
+  )
     program.error(`${name} cannot be profiled: remove --profile`);
+}
+
+function checkAged({ rows = [] }: RunOptions): void {
+  const names = selectRows().map(({ name }) => name);
+  for (const text of rows)
+    if (selectRows([text]).length === 0)
+      program.error(`no row has "${text}" in its name. The rows are:\n${names.join('\n')}`);
 }
 
 function checkSustained(options: RunOptions, isGiven: (option: string) => boolean): void {
@@ -380,7 +396,11 @@ const program: Command = new Command('bench')
     ),
   )
   .addOption(createNumberOption('expired', 0, 'percentage of tokens that have expired (--restart)'))
-  .option('--dataset <folder>', 'keep the accounts and conversations for later runs (sustained)')
+  .option('--dataset <folder>', 'keep the generated data for later runs (sustained, aged)')
+  .addOption(createNumberOption('seed', 1, 'seed of the generated history (aged)'))
+  .addOption(createNumberOption('scale', 100, 'percentage of the workspaces’ sizes (aged)'))
+  .addOption(createListOption('sizes', Object.keys(SIZES), 'workspaces to measure (aged)'))
+  .option('--rows <texts...>', 'measure only the rows with one of these texts in their name (aged)')
   .option('--heap-snapshot <folder>', 'write each gateway thread’s heap at the end (sustained)')
   .addOption(
     new Option(
@@ -415,7 +435,7 @@ const program: Command = new Command('bench')
   .option('--faults <names...>', 'faults to apply (availability; default: all)')
   .option(
     '--checkout <folder>',
-    'measure the server and SDK of another checkout (availability, sustained)',
+    'measure the server and SDK of another checkout (availability, sustained, aged)',
     parseCheckout,
   )
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
@@ -425,10 +445,10 @@ const program: Command = new Command('bench')
     createNumberOption(
       'messages',
       100_000,
-      'messages to store or import first (resize; import-job: 200,000; channel-search, new-key: 1,000,000)',
+      'messages to store or import first (resize; import-job: 200,000; new-key: 1,000,000)',
     ),
   )
-  .addOption(createNumberOption('channels', 500, 'channels to create (channel-search, new-key)'))
+  .addOption(createNumberOption('channels', 500, 'channels to create (new-key)'))
   .addOption(
     createNumberOption(
       'connections',
@@ -490,12 +510,13 @@ const program: Command = new Command('bench')
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     checkComparison(name, options);
     if (
-      ['import-job', 'new-key', 'node-share', 'clone'].includes(name) &&
+      ['aged', 'import-job', 'new-key', 'node-share', 'clone'].includes(name) &&
       ['url', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --nodes and --tls`);
     if (name === 'sustained' && ['url', 'nodes'].some(isGiven))
       program.error('sustained starts its own node: remove --url and --nodes');
+    if (name === 'aged') checkAged(options);
     if (name === 'sustained') checkSustained(options, isGiven);
     else if (
       ['workload', 'centrifugo', 'edges', 'relays', 'restart', 'expired', 'tlsKey'].some(isGiven)
@@ -511,10 +532,10 @@ const program: Command = new Command('bench')
       program.error('only availability takes --faults: remove it');
     if (
       isGiven('checkout') &&
-      (!['availability', 'sustained'].includes(name) || isGiven('against'))
+      (!['availability', 'sustained', 'aged'].includes(name) || isGiven('against'))
     )
       program.error(
-        'only availability and sustained take --checkout, and not with --against: remove it',
+        'only availability, sustained and aged take --checkout, and not with --against: remove it',
       );
     if (name === 'cluster-loops' && ['url', 'against'].some(isGiven))
       program.error(`${name} runs without a server: remove --url and --against`);

@@ -20,7 +20,7 @@ export interface BenchOptions {
   readonly messages: number;
   /** The size of the export to import. */
   readonly megabytes: number;
-  /** The number of channels that the `channel-search` scenario creates. */
+  /** The number of channels that the `new-key` scenario creates. */
   readonly channels: number;
   readonly connections: number;
   /** Whether the locally started server uses TLS. */

@@ -26,6 +26,8 @@ export const GENERATOR_FLAGS = [
 
 /** Reading memory usage can stall the server for a few ms, so it is done before the measurement starts. */
 const MEMORY_READ_MS = 200;
+const INDEX_POLL_MS = 500;
+const INDEXED_MS_MAX = 3_600_000;
 
 /** The fields that every scenario includes in its final line of output. */
 export interface Measurements {
@@ -260,6 +262,17 @@ export function getServerRss(server: MeasuredServer): number {
 export async function fetchSearchLag({ nodeUrls }: MeasuredServer): Promise<number> {
   const lags = nodeUrls.map((url) => fetchMetric(url, 'parley_search_lag_seconds'));
   return round(Math.max(0, ...(await Promise.all(lags))));
+}
+
+/** Waits until everything that has been written so far is indexed. */
+export async function waitForIndex(server: MeasuredServer): Promise<void> {
+  const writtenMs = performance.now();
+  for (;;) {
+    await setTimeout(INDEX_POLL_MS);
+    const sinceMs = performance.now() - writtenMs;
+    if ((await fetchSearchLag(server)) * 1000 < sinceMs) return;
+    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the search index did not catch up');
+  }
 }
 
 /** Sums a metric across all nodes. Returns 0 if the metric is missing. */

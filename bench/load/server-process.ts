@@ -35,7 +35,7 @@ export interface ServerUnderLoad {
   stop(): Promise<void>;
 }
 
-interface StartedServer extends ServerUnderLoad {
+export interface StartedServer extends ServerUnderLoad {
   readonly dataDir: string;
   /** Stops the server but keeps its files until `stop`. */
   shutDown(): Promise<void>;

@@ -1,20 +1,22 @@
 /** `new-key`: the time and memory of `parley restore --new-key`, with a tenth of the messages and with all of them. */
 import assert from 'node:assert/strict';
-import { renameSync } from 'node:fs';
+import { closeSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { spawnParley, waitForExit } from '../../tests/harness/cli.ts';
 import { getProcessTree, readCpuSeconds, readResidentBytes } from '../../tests/harness/machine.ts';
 import { LOAD_SETTINGS } from '../../tests/harness/settings.ts';
 import { computeRatios } from '../compare/medians.ts';
-import { round } from '../load/fleet.ts';
+import { round, waitForIndex } from '../load/fleet.ts';
 import { startServer } from '../load/server-process.ts';
 import { generateWord } from '../load/words.ts';
 import type { BenchOptions, Report } from '../options.ts';
-import { waitForIndex, writeHistory } from './channel-search.ts';
 
 type Cost = Readonly<Record<'seconds' | 'cpuSeconds' | 'peakMb', number>>;
 
 const SAMPLE_MS = 200;
+const AUTHORS = 10;
+const FIRST_MS = 1_500_000_000_000;
+const MESSAGE_INTERVAL_MS = 30_000;
 
 export async function runNewKey({ messages, channels }: BenchOptions): Promise<Report> {
   const tenth = await measureReplacement({ messages: Math.ceil(messages / 10), channels });
@@ -31,9 +33,9 @@ async function measureReplacement(
     join(dirname(dataDir), name),
   ) as [string, string, string];
   try {
-    writeHistory(file, history, generateWord);
+    writeHistory(file, history);
     await server.runJsonCommand(['import', file]);
-    await waitForIndex(server, performance.now());
+    await waitForIndex(server);
     await server.shutDown();
     const { bytes } = await server.runJsonCommand<{ bytes: number }>(['backup', 'to', place]);
     renameSync(dataDir, `${dataDir}-old`);
@@ -49,6 +51,28 @@ async function measureReplacement(
   } finally {
     await server.stop();
   }
+}
+
+function writeHistory(
+  path: string,
+  { messages, channels }: Pick<BenchOptions, 'messages' | 'channels'>,
+): void {
+  const file = openSync(path, 'w');
+  const write = (line: object): number => writeSync(file, `${JSON.stringify(line)}\n`);
+  const members = Array.from({ length: AUTHORS }, (_, i) => `author${i}`);
+  for (const id of members) write({ type: 'person', id, username: id });
+  for (let i = 0; i < channels; i++)
+    write({ type: 'conversation', id: `c${i}`, name: `channel-${i}`, channel: true, members });
+  for (let i = 0; i < messages; i++)
+    write({
+      type: 'message',
+      conversation: `c${Math.floor(Math.random() * channels)}`,
+      id: String(i),
+      sender: members[i % AUTHORS],
+      timeMs: FIRST_MS + i * MESSAGE_INTERVAL_MS,
+      text: Array.from({ length: 3 + (i % 25) }, generateWord).join(' '),
+    });
+  closeSync(file);
 }
 
 /** Includes the command's PostgreSQL servers. Shared pages count once (PSS). */

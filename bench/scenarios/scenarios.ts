@@ -1,7 +1,6 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
 import { createGroup, createUsers, type Account } from '../../tests/harness/users/accounts.ts';
 import { runIdle } from './idle.ts';
-import { runChannelSearch } from './channel-search.ts';
 import { runFailover } from './failover.ts';
 import { sumMetric, round, runLoads, type Measurements } from '../load/fleet.ts';
 import type { SendLoad } from '../load/load.ts';
@@ -182,5 +181,4 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   resize: runResize,
   'push-rows': runPushRows,
   presence: runPresence,
-  'channel-search': runChannelSearch,
 };

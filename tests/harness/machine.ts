@@ -64,6 +64,17 @@ export function readCpuSeconds(pids: readonly number[]): number {
   return ticks / TICKS_PER_SECOND;
 }
 
+/** Returns the CPU time of each running thread of these processes, by thread ID. It is precise to a microsecond. */
+export function readThreadCpuMs(pids: readonly number[]): ReadonlyMap<string, number> {
+  const times = new Map<string, number>();
+  for (const pid of pids)
+    for (const thread of listThreads(pid)) {
+      const [nanoseconds] = readThreadFile(pid, thread, 'schedstat').split(' ');
+      if (nanoseconds) times.set(thread, Number(nanoseconds) / 1e6);
+    }
+  return times;
+}
+
 /**
  * Returns the number of context switches across all threads of these processes, as a measure of scheduling overhead.
  * Threads that have exited are not counted.
@@ -72,7 +83,7 @@ export function countContextSwitches(pids: readonly number[]): number {
   let switches = 0;
   for (const pid of pids)
     for (const thread of listThreads(pid))
-      for (const [, count] of readThreadStatus(pid, thread).matchAll(
+      for (const [, count] of readThreadFile(pid, thread, 'status').matchAll(
         /^(?:non)?voluntary_ctxt_switches:\s+(\d+)/gm,
       ))
         switches += Number(count);
@@ -87,9 +98,9 @@ function listThreads(pid: number): readonly string[] {
   }
 }
 
-function readThreadStatus(pid: number, thread: string): string {
+function readThreadFile(pid: number, thread: string, name: string): string {
   try {
-    return readFileSync(`/proc/${pid}/task/${thread}/status`, 'utf8');
+    return readFileSync(`/proc/${pid}/task/${thread}/${name}`, 'utf8');
   } catch {
     return '';
   }
