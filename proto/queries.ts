@@ -47,6 +47,7 @@ export interface Queries {
   'Link.Activity': { request: broker_link.ActivityQuery; response: client_notifications.ListActivityResponse };
   'Link.Tail': { request: broker_search_link.TailQuery; response: broker_search_link.TailAnswer };
   'Link.Scan': { request: broker_search_link.ScanQuery; response: broker_search_link.ScanAnswer };
+  'Link.Scans': { request: broker_search_link.ScansQuery; response: broker_search_link.ScansAnswer };
   'Link.Quarantine': { request: broker_quarantine_link.QuarantineQuery; response: broker_quarantine_link.QuarantineAnswer };
   'Link.Shared': { request: broker_link.SharedQuery; response: broker_link.SharedAnswer };
   'Link.Roster': { request: broker_link.RosterQuery; response: broker_link.RosterAnswer };
@@ -96,6 +97,7 @@ export const QUERY_SCHEMAS: {
   'Link.Activity': { input: broker_link.ActivityQuerySchema, output: client_notifications.ListActivityResponseSchema },
   'Link.Tail': { input: broker_search_link.TailQuerySchema, output: broker_search_link.TailAnswerSchema },
   'Link.Scan': { input: broker_search_link.ScanQuerySchema, output: broker_search_link.ScanAnswerSchema },
+  'Link.Scans': { input: broker_search_link.ScansQuerySchema, output: broker_search_link.ScansAnswerSchema },
   'Link.Quarantine': { input: broker_quarantine_link.QuarantineQuerySchema, output: broker_quarantine_link.QuarantineAnswerSchema },
   'Link.Shared': { input: broker_link.SharedQuerySchema, output: broker_link.SharedAnswerSchema },
   'Link.Roster': { input: broker_link.RosterQuerySchema, output: broker_link.RosterAnswerSchema },

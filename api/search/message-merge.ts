@@ -5,12 +5,10 @@
  */
 import { hex } from '../../core/bytes.ts';
 import { ID_BYTES } from '../../core/ids.ts';
-import { MIB } from '../../core/units.ts';
-import type { Caller } from '../methods/caller.ts';
 import { perform, type Routine } from '../routines/routine.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import { CandidateQueue } from './candidate-queue.ts';
-import { readParts, type Candidate, type PartContents, type UnreadPart } from './part-reader.ts';
+import type { Candidate, PartReader, UnreadPart } from './part-reader.ts';
 import {
   comparePositions,
   type IndexQuery,
@@ -26,16 +24,15 @@ type MergeQuery = Omit<IndexQuery, 'before' | 'limit'> & { readonly tailFor: Tai
  * advance without them. A conversation has about one such part.
  */
 const PARTS_MAX = 512;
-/** A lookup requests many parts, because the index scans all of the caller's parts no matter how few are requested. */
-const LOOKUP_PARTS = 2 * PARTS_MAX;
-/** For a position that more parts span. OpenSearch returns no more than this. */
-const LOOKUP_PARTS_MAX = 10_000;
 /** For a common word in one conversation, one part fills a page. Each further read covers twice as many parts. */
 const PARTS_AT_ONCE_MAX = 32;
-/** No part spans the start of a search from the present, so its first request cannot read more parts than this. */
-const LOOKUP_PARTS_FROM_PRESENT = PARTS_MAX + PARTS_AT_ONCE_MAX;
-/** After reading this much content, a request stops reading ahead. */
-const READ_AHEAD_BYTES_MAX = 4 * MIB;
+/**
+ * A lookup requests every part that the request can reach, because the index scans all of the caller's parts no matter how
+ * few are requested. The parts that span the starting position come on top.
+ */
+const LOOKUP_PARTS = PARTS_MAX + PARTS_AT_ONCE_MAX;
+/** OpenSearch returns no more than this. */
+const LOOKUP_PARTS_MAX = 10_000;
 
 export class MessageMerge {
   /** True if there were no candidate parts. */
@@ -45,7 +42,7 @@ export class MessageMerge {
   /** Every candidate at or after this position has been released. */
   position: SearchPosition;
   readonly #query: MergeQuery;
-  readonly #caller: Caller;
+  readonly #reader: PartReader;
   readonly #start: SearchPosition;
   readonly #isFromPresent: boolean;
   /** Sorted oldest first. */
@@ -59,13 +56,12 @@ export class MessageMerge {
   #excluded = 0;
   #partsAtOnce = 1;
   #partsRead = 0;
-  #bytesRead = 0;
 
-  constructor(query: MergeQuery, caller: Caller, cursor: SearchPosition | undefined) {
+  constructor(query: MergeQuery, reader: PartReader, cursor: SearchPosition | undefined) {
     const timeMs = Math.min((query.untilTimeMs || Infinity) + 1, Number.MAX_SAFE_INTEGER);
     const until = { timeMs, conversation: new Uint8Array(ID_BYTES), sequence: 0 };
     this.#query = query;
-    this.#caller = caller;
+    this.#reader = reader;
     this.#isFromPresent = cursor === undefined && query.untilTimeMs === 0;
     this.#start = cursor !== undefined && isOlder(cursor, until) ? cursor : until;
     this.position = this.#start;
@@ -89,7 +85,7 @@ export class MessageMerge {
         if (isOlder(message, this.position)) return message;
         this.#messages.removeNewest();
       } else if (hasAdvanced && this.#partsRead >= PARTS_MAX) return 'budget';
-      else yield* this.#read();
+      else yield* this.#read(next as UnreadPart);
     }
   }
 
@@ -113,9 +109,10 @@ export class MessageMerge {
       this.isIncomplete = true;
       return;
     }
-    const firstLimit = this.#isFromPresent ? LOOKUP_PARTS_FROM_PRESENT : LOOKUP_PARTS;
-    const limit = this.#lookupLimit === 0 ? firstLimit : LOOKUP_PARTS_MAX;
     const all = this.#query.conversations;
+    const spanning = this.#isFromPresent ? 0 : all.length / ID_BYTES;
+    const firstLimit = Math.min(LOOKUP_PARTS + spanning, LOOKUP_PARTS_MAX);
+    const limit = this.#lookupLimit === 0 ? firstLimit : LOOKUP_PARTS_MAX;
     const conversations =
       this.#denied.size === 0
         ? all
@@ -135,37 +132,39 @@ export class MessageMerge {
     this.isIncomplete ||= tail?.isIncomplete === true;
   }
 
-  /** Reads the newest parts. */
-  *#read(): Routine<void> {
-    const batch = this.#parts.splice(-this.#partsAtOnce).reverse();
+  /**
+   * Reads the parts that reach the time of `newest`, and some older ones. The store returns only the months that the merge
+   * is about to reach, because the part of a quiet conversation can span years.
+   */
+  *#read(newest: UnreadPart): Routine<void> {
+    const parts = this.#parts;
+    const before = this.position;
+    const isFew = parts.length <= PARTS_AT_ONCE_MAX;
+    const dueTimeMs = Math.min(newest.timeMs, before.timeMs);
+    const firstDue = parts.findLastIndex(({ timeMs }) => timeMs < dueTimeMs) + 1;
+    const batch = parts.splice(-Math.max(parts.length - firstDue, this.#partsAtOnce)).reverse();
     this.#partsAtOnce = Math.min(2 * this.#partsAtOnce, PARTS_AT_ONCE_MAX);
-    const contents = yield* this.#readBatch(batch);
-    yield [{ ask: 'search-turn', userId: this.#caller.userId, entitiesRead: 0 }];
+    const reachedMs = isFew ? 0 : Math.min(dueTimeMs, batch.at(-1)?.timeMs ?? 0);
+    const afterTimeMs = Math.max(reachedMs, this.#query.fromTimeMs);
+    const contents = yield* this.#reader.read(batch, { before, afterTimeMs });
     const deniedBefore = this.#denied.size;
-    for (const [i, part] of batch.entries()) {
-      const { isDenied, messages, rest } = contents[i] as PartContents;
+    for (const { part, isDenied, messages, rest } of contents) {
       if (isDenied) {
         this.#denied.add(hex(part.conversation));
         continue;
       }
-      if (!part.isTail && isOlder(part, this.#start)) this.#partsRead++;
-      // Nothing newer than the first part remains, so the search advances even if the parts have no messages.
-      const above = { ...part, sequence: part.sequence + 1 };
-      if (i === 0 && isOlder(above, this.position)) this.position = above;
-      for (const { content } of messages) this.#bytesRead += content.length;
+      if (!part.isTail && !part.isRest && isOlder(part, this.#start)) this.#partsRead++;
+      if (part === newest) {
+        // Nothing newer than this part remains, so the search advances even if the parts have no messages.
+        const above = { ...part, sequence: part.sequence + 1 };
+        if (isOlder(above, before)) this.position = above;
+      }
       this.#messages.add(messages);
-      if (rest !== undefined) this.#parts.push(rest);
+      if (rest !== undefined) parts.push(rest);
     }
+    if (contents.some(({ rest }) => rest !== undefined)) parts.sort(comparePositions);
     if (this.#denied.size > deniedBefore)
-      this.#parts = this.#parts.filter(({ conversation }) => !this.#denied.has(hex(conversation)));
-    if (contents.some(({ rest }) => rest !== undefined)) this.#parts.sort(comparePositions);
-  }
-
-  *#readBatch(batch: readonly UnreadPart[]): Routine<readonly PartContents[]> {
-    const caller = this.#caller;
-    const { mayPreview } = this.#query.tailFor;
-    const isMemoryLow = this.#bytesRead > READ_AHEAD_BYTES_MAX;
-    return yield* readParts(batch, { caller, mayPreview, before: this.position, isMemoryLow });
+      this.#parts = parts.filter(({ conversation }) => !this.#denied.has(hex(conversation)));
   }
 }
 
@@ -173,7 +172,7 @@ function toUnread(
   { conversation, first, last, lastTimeMs }: SearchPart,
   isTail: boolean,
 ): UnreadPart {
-  return { timeMs: lastTimeMs, conversation, sequence: last, first, isTail };
+  return { timeMs: lastTimeMs, conversation, sequence: last, first, isTail, isRest: false };
 }
 
 function isOlder(a: SearchPosition, b: SearchPosition): boolean {

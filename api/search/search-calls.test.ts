@@ -9,7 +9,7 @@ import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { compareNewestFirst } from '../../services/indexes/search/search-scope.ts';
 import { TokenHashes } from '../../services/indexes/search/token-hashes.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
-import type { ScanQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
+import type { ScanQuery, ScansQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import {
   comparePositions,
@@ -239,6 +239,10 @@ class SearchFixture {
     assert.equal(request.ask, 'query');
     if (request.method === 'Link.Directory') return { open: this.open };
     if (request.method === 'Link.Scan') return this.#scan(request.request as Plain<ScanQuery>);
+    if (request.method === 'Link.Scans')
+      return {
+        answers: (request.request as Plain<ScansQuery>).scans.map((one) => this.#scan(one)),
+      };
     if (request.method === 'Link.Channels')
       return { matches: this.channels.map((conversationId) => ({ conversationId })) };
     assert.equal(request.method, 'Conversations.Get');

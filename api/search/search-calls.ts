@@ -34,7 +34,7 @@ import { SEARCH_ORDERS } from '../validation/limits.ts';
 import { REQUEST_RULES } from '../validation/request-rules.ts';
 import { addChannels, type SearchScope, type ScopeContext } from './channel-scope.ts';
 import { MessageMerge } from './message-merge.ts';
-import type { Candidate } from './part-reader.ts';
+import { PartReader, type Candidate } from './part-reader.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
 import { parseAddress } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -61,6 +61,7 @@ interface SearchResult {
 }
 
 type ContentDecoder = Pick<GatewayContext, 'decodeContent'>;
+type SearchContext = Pick<GatewayContext, 'decodeContent' | 'shardCount'>;
 
 interface SearchCriteria {
   readonly text: string;
@@ -105,7 +106,7 @@ export function* searchMessages(
   return yield* searchWithin(
     request,
     caller,
-    { ...scope, decodeContent: context.decodeContent },
+    { ...scope, decodeContent: context.decodeContent, shardCount: context.shardCount },
     wanted,
   );
 }
@@ -114,7 +115,7 @@ export function* searchMessages(
 export function* searchWithin(
   request: SearchRequest,
   caller: Caller,
-  scope: SearchScope & ContentDecoder,
+  scope: SearchScope & SearchContext,
   wanted: SearchCriteria = parseCriteria(request),
 ): Routine<SearchResult> {
   const order = oneOf(request.order, SEARCH_ORDERS, 'order');
@@ -130,7 +131,7 @@ export function* searchWithin(
   const tailFor = { user: caller.user, epoch, mayPreview };
   const merge = new MessageMerge(
     { conversations: named ?? open, query: text, labels, fromTimeMs, untilTimeMs, tailFor },
-    caller,
+    new PartReader({ caller, mayPreview, shardCount: scope.shardCount }),
     cursor,
   );
   const criteria = { ...wanted, decodeContent: scope.decodeContent };

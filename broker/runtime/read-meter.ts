@@ -10,6 +10,7 @@ const CONVERSATION_US = 2;
 const LOAD_US = 40;
 const DISK_READ_US = 100;
 const DISK_ENTRY_US = 10;
+const LOOKUP_US = 3;
 const RESPONSE_BYTES_PER_US = 100;
 /** The largest value that a result record can carry. */
 const COST_US_MAX = 2 ** 32 - 1;
@@ -37,6 +38,12 @@ export class ReadMeter {
   /** Counts one seek in the state store, and the entries that it returned. */
   countDiskRead(entries: number): void {
     this.#costUs += DISK_READ_US + entries * DISK_ENTRY_US;
+  }
+
+  /** Counts the results of key lookups that shared a request to the state store. */
+  countLookups(values: readonly unknown[]): void {
+    for (const value of values)
+      this.#costUs += LOOKUP_US + (value === undefined ? 0 : DISK_ENTRY_US);
   }
 
   countResponse(bytes: number): void {

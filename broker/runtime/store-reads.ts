@@ -196,6 +196,11 @@ export class StoreReads {
     return this.#readCurrentRows(extent, from, through);
   }
 
+  /** Returns rows [from, through], oldest first, for a reader that visits many conversations and does not come back. */
+  readRowsOnce(extent: Extent, from: number, through: number): Promise<readonly CurrentRow[]> {
+    return this.#readCurrentRows(extent, from, through, 'readOverlaysOnce');
+  }
+
   /**
    * Returns the rows up to sequence number `through` that were modified by a row after sequence number `above`, in the
    * order they were modified. The result is limited by `limit` and `bytesMax`, but the first row is always included.
@@ -512,7 +517,12 @@ export class StoreReads {
   }
 
   /** Returns rows [from, through] with their overlays. */
-  async #readCurrentRows(extent: Extent, from: number, through: number): Promise<CurrentRow[]> {
+  async #readCurrentRows(
+    extent: Extent,
+    from: number,
+    through: number,
+    readOverlays: 'readOverlays' | 'readOverlaysOnce' = 'readOverlays',
+  ): Promise<CurrentRow[]> {
     if (from > through) return [];
     this.meter.countRows(through - from + 1);
     const { reads } = this.#deps;
@@ -532,7 +542,7 @@ export class StoreReads {
     const stored: ReadonlyMap<number, StoredOverlay> =
       reads.peekOverlays(conversation) ??
       (await this.#readStored(() =>
-        reads.readOverlays({ ...extent, overlayCount }, from, through),
+        reads[readOverlays]({ ...extent, overlayCount }, from, through),
       ));
     return rows.map((read, i) => {
       const sequence = from + i;

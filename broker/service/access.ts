@@ -29,6 +29,8 @@ export interface ReadableConversation {
   readonly index: number;
 }
 
+export type LoadedConversation = Pick<ReadableConversation, 'raw' | 'view' | 'index'>;
+
 /** Opens a conversation for reading. Returns undefined for a direct conversation that has no messages. */
 export async function openReadable(
   context: ReadContext,
@@ -44,16 +46,25 @@ export async function openReadable(
     if (named.direct) return undefined;
     throw unknownConversationError();
   }
+  return toReadable(context, { raw: named.raw, view, index }, allowsQuarantined);
+}
+
+/** Like `openReadable`, for a conversation that was loaded after its shard's read index. */
+export function toReadable(
+  { reads, caller }: ReadContext,
+  { raw, view, index }: LoadedConversation,
+  allowsQuarantined = false,
+): ReadableConversation {
   const { historyFrom, keysFrom, hidden } = getVisibility(view, caller.user);
   // Internal services read the state before the quarantine, so that they can continue with other conversations.
-  if (!allowsQuarantined && reads.isQuarantined(named.raw) && !isZero(caller.user))
+  if (!allowsQuarantined && reads.isQuarantined(raw) && !isZero(caller.user))
     throw quarantinedError('conversation');
   const first = Math.max(historyFrom, 1);
   const slot = view.findSlot(caller.user);
   const { head } = view;
   const keptMs = getRetentionMs(view.keeping, reads.historyMs);
   return {
-    raw: named.raw,
+    raw,
     slot,
     view,
     head,

@@ -53,11 +53,7 @@ async function previewChannel(
   const at = await openChannel(context, conversationId);
   if (at === undefined) throw unknownConversationError();
   if (reads.isQuarantined(at.raw)) throw quarantinedError('conversation');
-  if (
-    at.view
-      .listRestrictions()
-      .some(({ user, isBanned }) => isBanned && sameBytes(user, caller.user))
-  )
+  if (isBannedFrom(at.view, caller.user))
     throw new ParleyError(
       'NOT_A_MEMBER',
       'you are banned from this channel: a moderator must lift the ban first',
@@ -84,6 +80,14 @@ async function previewChannel(
   return { response: { channel, messages }, index: at.index };
 }
 
+export function isChannelFor(view: ConversationView, user: Uint8Array): boolean {
+  return view.properties.channel && !view.closed && view.applicationId === getApplication(user);
+}
+
+export function isBannedFrom(view: ConversationView, user: Uint8Array): boolean {
+  return view.listRestrictions().some((one) => one.isBanned && sameBytes(one.user, user));
+}
+
 async function openChannel(
   { reads, caller }: ReadContext,
   conversationId: string,
@@ -91,8 +95,7 @@ async function openChannel(
   const raw = parseId('cnv', conversationId, 'conversationId');
   const index = await reads.readIndex(reads.getShard(raw));
   const view = await reads.loadConversation(raw);
-  if (view === undefined || !view.properties.channel || view.closed) return undefined;
-  if (view.applicationId !== getApplication(caller.user)) return undefined;
+  if (view === undefined || !isChannelFor(view, caller.user)) return undefined;
   return {
     raw,
     slot: VISITOR_SLOT,

@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FLAG, RowView, encodeRow } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
-import { ScanAnswerSchema } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
+import { ScansAnswerSchema } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ListMessagesResponseSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -13,7 +13,7 @@ import { NO_OVERLAY, encodeOverlay } from '../conversation/overlay.ts';
 import { changeReactions } from '../conversation/reactions.ts';
 import { decodeThread, encodeThread } from '../conversation/thread-state.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
-import { encodeMessages, encodeScanAnswer, encodeTransientMessage } from './message-writer.ts';
+import { encodeMessages, encodeScanAnswers, encodeTransientMessage } from './message-writer.ts';
 import { renderMessage, renderRow } from './render.ts';
 
 const pages = getCodec(ListMessagesResponseSchema);
@@ -159,17 +159,18 @@ describe('a scan answer', () => {
       content: fc.oneof(fc.nat(200), fc.nat(300_000)).map((length) => Buffer.alloc(length, 'text')),
     });
     const channelName = fc.string({ unit: 'grapheme' });
-    const answers = fc.record({
-      messages: fc.array(message),
+    const answer = fc.record({
+      denied: fc.boolean(),
+      messages: fc.array(message, { maxLength: 6 }),
       restLast: number,
       restTimeMs: number,
       channelName,
     });
-    const codec = getCodec(ScanAnswerSchema);
+    const codec = getCodec(ScansAnswerSchema);
     await fc.assert(
       fc.property(
-        answers,
-        (answer) => Buffer.compare(encodeScanAnswer(answer), codec.encode(answer)) === 0,
+        fc.array(answer, { maxLength: 3 }),
+        (answers) => Buffer.compare(encodeScanAnswers(answers), codec.encode({ answers })) === 0,
       ),
     );
   });

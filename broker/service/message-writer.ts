@@ -38,8 +38,9 @@ const FIELD = {
   messageId: 14,
 } as const;
 
-/** Field numbers of parley.broker.v1.ScanAnswer and ScannedMessage. */
-const SCAN_FIELD = { messages: 2, restLast: 3, restTimeMs: 4, channelName: 5 } as const;
+/** Field numbers of parley.broker.v1.ScansAnswer, ScanAnswer and ScannedMessage. */
+const SCANS_FIELD = { answers: 1 } as const;
+const SCAN_FIELD = { denied: 1, messages: 2, restLast: 3, restTimeMs: 4, channelName: 5 } as const;
 const SCANNED_FIELD = { sequence: 1, timeMs: 2, sender: 3, content: 4 } as const;
 
 const reactionCodec = getCodec(ReactionCountSchema);
@@ -104,12 +105,10 @@ export function encodeTransientMessage(reader: Reader, row: CurrentRow): Uint8Ar
   return message;
 }
 
-type ScanPage = Omit<Plain<ScanAnswer>, 'denied'>;
-
-/** Encodes a ScanAnswer. As with `encodeMessages`, the result is only valid until the next page is encoded. */
-export function encodeScanAnswer(page: ScanPage): Uint8Array {
+/** Encodes a ScansAnswer. As with `encodeMessages`, the result is only valid until the next page is encoded. */
+export function encodeScanAnswers(answers: readonly Plain<ScanAnswer>[]): Uint8Array {
   const out = new PageWriter(0);
-  out.scanAnswer(page);
+  for (const answer of answers) out.scanAnswer(answer);
   return out.finish();
 }
 
@@ -158,12 +157,18 @@ class PageWriter {
     this.#endMessage(lengthAt);
   }
 
-  scanAnswer({ messages, restLast, restTimeMs, channelName }: ScanPage): void {
+  scanAnswer({ denied, messages, restLast, restTimeMs, channelName }: Plain<ScanAnswer>): void {
+    this.#reserve(HEAD_BYTES_MAX);
+    this.#tag(SCANS_FIELD.answers, BYTES);
+    const lengthAt = this.#at;
+    this.#at += 3;
+    this.#number(SCAN_FIELD.denied, Number(denied));
     for (const message of messages) this.#writeScanned(message);
     this.#reserve(HEAD_BYTES_MAX);
     this.#number(SCAN_FIELD.restLast, restLast);
     this.#number(SCAN_FIELD.restTimeMs, restTimeMs);
     if (channelName !== '') this.bytes(SCAN_FIELD.channelName, Buffer.from(channelName));
+    this.#endMessage(lengthAt);
   }
 
   #writeScanned({ sequence, timeMs, sender, content }: Plain<ScannedMessage>): void {

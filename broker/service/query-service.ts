@@ -28,7 +28,7 @@ import { PresenceTracker } from './presence-tracker.ts';
 import { readJournal, readCurrentState, listStored } from './mirror-reads.ts';
 import { SYNC_READS } from './sync-reads.ts';
 import { readDetails, readUnread } from './backend-reads.ts';
-import { scanMessages } from './scan-reads.ts';
+import { SCAN_READS } from './scan-reads.ts';
 import { readTail } from './tail-reads.ts';
 import { THREAD_READS } from './thread-reads.ts';
 import { readQuarantines } from './quarantine-reads.ts';
@@ -108,6 +108,7 @@ function createReads(
     ...INVITE_READS,
     ...MESSAGE_READS,
     ...REACTION_READS,
+    ...SCAN_READS,
     ...SYNC_READS,
     ...THREAD_READS,
     'Link.Arrivals': new Arrivals(clock).assignPositions,
@@ -127,7 +128,6 @@ function createReads(
     'Link.Activity': readActivity,
     'Link.Shared': readShared,
     'Link.Tail': readTail,
-    'Link.Scan': scanMessages,
     'Link.Unread': readUnread,
   };
 }

@@ -1,7 +1,5 @@
-/** Implements Link.Scan, which reads the messages that a search matches against its query. */
-import { sameBytes } from '../../core/bytes.ts';
+/** Implements Link.Scan and Link.Scans, which read the messages that a search matches against its query. */
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { BODY_KIND, RowView } from '../../core/commands/row.ts';
@@ -10,87 +8,150 @@ import type {
   ScanAnswer,
   ScannedMessage,
   ScanQuery,
+  ScansQuery,
 } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
-import { openReadable, type ReadableConversation } from './access.ts';
-import { CHANNEL_READS } from './channel-reads.ts';
-import { encodeScanAnswer } from './message-writer.ts';
-import type { ReadContext, ReadResult } from './read-context.ts';
+import { toExtent, type Extent } from '../runtime/rows/block-reads.ts';
+import { toReadable, type LoadedConversation, type ReadableConversation } from './access.ts';
+import { isBannedFrom, isChannelFor } from './channel-reads.ts';
+import { PAGE_BYTES_MAX } from './message-reads.ts';
+import { encodeScanAnswers } from './message-writer.ts';
+import type { ReadContext, Reads } from './read-context.ts';
 import { isErased, renderMessage } from './render.ts';
+import { planScan, type ScanPlan } from './scan-plan.ts';
 
 interface SearchableConversation extends Omit<ReadableConversation, 'slot' | 'view'> {
   /** Set if the caller is not a member. */
   readonly channelName?: string;
 }
 
-/** An indexed part has at most this many rows. */
-const MESSAGES_MAX = 64;
-const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
-
-/** Like `openReadable`, but `mayPreview` also admits the callers that `Channels.Preview` admits. */
-export async function openSearchable(
-  context: ReadContext,
-  raw: Uint8Array,
-  mayPreview: boolean,
-): Promise<SearchableConversation | undefined> {
-  const { reads, caller } = context;
-  const conversationId = encodeId('cnv', raw);
-  if (mayPreview) {
-    const { response, index } = await CHANNEL_READS['Link.Channel'](context, { conversationId });
-    const isChannel = 'channel' in response && response.channel !== undefined;
-    const view = isChannel ? await reads.loadConversation(raw) : undefined;
-    if (
-      view?.properties.channel === true &&
-      view.getMembership(caller.user) !== 'member' &&
-      !view
-        .listRestrictions()
-        .some(({ user, isBanned }) => isBanned && sameBytes(user, caller.user))
-    ) {
-      const { head, firstKept: first, name: channelName } = view;
-      return { raw, head, first, hidden: new Set(), index, channelName };
-    }
-  }
-  return openReadable(context, conversationId);
+interface OpenScan {
+  readonly request: Plain<ScanQuery>;
+  readonly at: SearchableConversation;
+  readonly extent: Extent;
+  readonly plan: ScanPlan;
 }
 
-export async function scanMessages(
+type Answer = Plain<ScanAnswer>;
+
+const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
+const NOTHING: Answer = {
+  denied: false,
+  messages: [],
+  restLast: 0,
+  restTimeMs: 0,
+  channelName: '',
+};
+const DENIED: Answer = { ...NOTHING, denied: true };
+
+export const SCAN_READS: Reads<'Link.Scan' | 'Link.Scans'> = {
+  'Link.Scan': async (context, scan) => {
+    const { answers, index } = await scanShard(context, { scans: [scan], afterTimeMs: 0 });
+    return { response: answers[0] ?? NOTHING, index };
+  },
+  'Link.Scans': async (context, request) => {
+    const { answers, index } = await scanShard(context, request);
+    return { response: () => encodeScanAnswers(answers), index };
+  },
+};
+
+/** Like `toReadable`, but `mayPreview` also admits the callers that `Channels.Preview` admits. */
+export function toSearchable(
   context: ReadContext,
-  request: Plain<ScanQuery>,
-): Promise<ReadResult<ScanAnswer>> {
-  const at = await openSearchable(context, request.conversation, request.mayPreview).catch(
-    (error: unknown) => {
-      if (isQuarantinedError(error)) return undefined;
-      if (error instanceof ParleyError && UNREADABLE.has(error.reason)) return undefined;
-      throw error;
-    },
-  );
-  if (at === undefined) return { response: { denied: true }, index: 0 };
-  const { raw, index, channelName = '' } = at;
-  const first = Math.max(request.first, at.first, 1);
-  const messages: Plain<ScannedMessage>[] = [];
-  const respond = (restLast: number, restTimeMs: number): ReadResult<ScanAnswer> => ({
-    response: () => encodeScanAnswer({ messages, channelName, restLast, restTimeMs }),
-    index,
+  loaded: LoadedConversation,
+  mayPreview: boolean,
+): SearchableConversation {
+  const { raw, view, index } = loaded;
+  const { user } = context.caller;
+  const isVisitor =
+    mayPreview &&
+    view.getMembership(user) !== 'member' &&
+    isChannelFor(view, user) &&
+    !isBannedFrom(view, user) &&
+    !context.reads.isQuarantined(raw);
+  if (!isVisitor) return toReadable(context, loaded);
+  const { head, firstKept: first, name: channelName } = view;
+  return { raw, head, first, hidden: new Set(), index, channelName };
+}
+
+async function scanShard(
+  context: ReadContext,
+  { scans, afterTimeMs }: Plain<ScansQuery>,
+): Promise<{ readonly answers: readonly Answer[]; readonly index: number }> {
+  const { reads } = context;
+  if (scans[0] === undefined) return { answers: [], index: 0 };
+  const shard = reads.getShard(scans[0].conversation);
+  const index = await reads.readIndex(shard);
+  // The gateway may have grouped the scans before a shard split.
+  const own = scans.filter(({ conversation }) => reads.getShard(conversation) === shard);
+  const answers = new Map(own.map((request) => [request, DENIED]));
+  const open: OpenScan[] = [];
+  const raws = own.map(({ conversation }) => conversation);
+  await reads.loadConversations(raws, (i, view) => {
+    const request = own[i] as Plain<ScanQuery>;
+    const at = view && tryOpen(context, { raw: request.conversation, view, index }, request);
+    if (view === undefined || at === undefined) return;
+    const extent = toExtent(view, reads.meter);
+    const first = Math.max(request.first, at.first, 1);
+    const last = Math.min(request.last, at.head);
+    const { beforeTimeMs } = request;
+    const plan = planScan(extent.buckets, { first, last, afterTimeMs, beforeTimeMs });
+    open.push({ request, at, extent, plan });
   });
+  // Reads that start together share their requests to the state store.
+  const rows = await Promise.all(
+    open.map(({ extent, plan }) => reads.readRowsOnce(extent, plan.from, plan.through)),
+  );
+  let bytesLeft = PAGE_BYTES_MAX;
+  for (const [i, scan] of open.entries()) {
+    const answer = buildAnswer(scan, rows[i] ?? [], Math.min(scan.request.bytesMax, bytesLeft));
+    for (const { content } of answer.messages) bytesLeft -= content.length;
+    answers.set(scan.request, answer);
+  }
+  const postpone = ({ last, beforeTimeMs }: Plain<ScanQuery>): Answer => ({
+    ...NOTHING,
+    restLast: last,
+    restTimeMs: beforeTimeMs,
+  });
+  return { answers: scans.map((request) => answers.get(request) ?? postpone(request)), index };
+}
+
+function tryOpen(
+  context: ReadContext,
+  loaded: LoadedConversation,
+  { mayPreview }: Plain<ScanQuery>,
+): SearchableConversation | undefined {
+  try {
+    return toSearchable(context, loaded, mayPreview);
+  } catch (error) {
+    if (isQuarantinedError(error)) return undefined;
+    if (error instanceof ParleyError && UNREADABLE.has(error.reason)) return undefined;
+    throw error;
+  }
+}
+
+function buildAnswer(
+  { request, at, plan }: OpenScan,
+  rows: readonly CurrentRow[],
+  bytesMax: number,
+): Answer {
+  const messages: Plain<ScannedMessage>[] = [];
+  let { restLast, restTimeMs } = plan;
+  // Only an unindexed range is too long for one scan. Its order relies on times not decreasing.
+  if (plan.isCut && rows[0] !== undefined) restTimeMs = new RowView(rows[0].row).timeMs;
   let bytes = 0;
-  for (let through = Math.min(request.last, at.head); through >= first; through -= MESSAGES_MAX) {
-    const range = { from: first, through, limit: MESSAGES_MAX, newest: true };
-    const rows = await context.reads.readRows(raw, range);
-    const found = rows
-      .map((row) => toScanned(at, row, request))
-      .filter((message) => message !== undefined)
-      .reverse();
-    for (const [i, message] of found.entries()) {
-      bytes += message.content.length;
-      if (bytes > request.bytesMax || messages.length === MESSAGES_MAX) {
-        // Timestamps can decrease after a clock correction.
-        const restTimeMs = Math.max(...found.slice(i).map(({ timeMs }) => timeMs));
-        return respond(message.sequence, restTimeMs);
-      }
-      messages.push(message);
+  for (const row of rows.toReversed()) {
+    const message = toScanned(at, row, request);
+    if (message === undefined) continue;
+    bytes += message.content.length;
+    if (bytes <= bytesMax) messages.push(message);
+    else {
+      restLast = Math.max(restLast, message.sequence);
+      // Timestamps can decrease after a clock correction.
+      restTimeMs = Math.max(restTimeMs, message.timeMs);
     }
   }
-  return respond(0, 0);
+  return { denied: false, messages, restLast, restTimeMs, channelName: at.channelName ?? '' };
 }
 
 function toScanned(

@@ -11,7 +11,7 @@ import type { CurrentRow } from '../runtime/contract.ts';
 import { unknownConversationError } from './access.ts';
 import { PAGE_BYTES_MAX, readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
-import { openSearchable } from './scan-reads.ts';
+import { toSearchable } from './scan-reads.ts';
 
 /** Reactions and deletions count too. */
 const CHANGES_MAX = 256;
@@ -21,10 +21,11 @@ export async function readTail(
   { conversation, through, changesThrough, rowsMax, mayPreview }: Plain<TailQuery>,
 ): Promise<ReadResult<TailAnswer>> {
   const { reads } = context;
-  const readable = await openSearchable(context, conversation, mayPreview);
+  const index = await reads.readIndex(reads.getShard(conversation));
   const view = await reads.loadConversation(conversation);
-  if (readable === undefined || view === undefined) throw unknownConversationError();
-  const { raw, head, index } = readable;
+  if (view === undefined) throw unknownConversationError();
+  const readable = toSearchable(context, { raw: conversation, view, index }, mayPreview);
+  const { raw, head } = readable;
   const last = view.keys === undefined ? head : Math.min(head, view.encryptedFrom);
   if (last < readable.first || Math.min(through, changesThrough) >= head)
     return { response: {}, index };

@@ -42,6 +42,7 @@ export const QUERY = {
   'Link.Activity': 41,
   'Link.Tail': 45,
   'Link.Scan': 46,
+  'Link.Scans': 47,
   'Link.Quarantine': 60,
   'Link.Shared': 61,
   'Link.Roster': 62,

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { setImmediate } from 'node:timers/promises';
+import { sameBytes } from '../../../core/bytes.ts';
 import { encodeBlock, packBlocks } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockKey } from '../../../storage-engine/keys.ts';
@@ -33,19 +35,26 @@ function createOverlayEntry(text: string): StateEntry {
 function createFixture(state?: Pick<StateStore, 'range'>): {
   readonly reads: BlockReads;
   readonly cache: BlockCache;
-  answer(...entries: StateEntry[]): void;
+  answer(...entries: StateEntry[]): Promise<void>;
 } {
   const waiting: ((entries: StateEntry[]) => void)[] = [];
   const range = (): Promise<StateEntry[]> => new Promise((resolve) => waiting.push(resolve));
+  const getMany = async (keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> => {
+    const entries = await range();
+    return keys.map((wanted) => entries.find(({ key }) => sameBytes(key, wanted))?.value);
+  };
   const cache = new BlockCache(1e6);
   const reads = new BlockReads({
-    state: (state ?? { range }) as unknown as StateStore,
+    state: (state ?? { range, getMany }) as unknown as StateStore,
     hotTail: new HotTail({ shards: 1, bytesMax: 1 }),
     cache,
     archive: new ArchiveReader(undefined, new VirtualTime()),
     requestMerge: () => undefined,
   });
-  const answer = (...entries: StateEntry[]): void => (waiting.shift() ?? assert.fail())(entries);
+  const answer = async (...entries: StateEntry[]): Promise<void> => {
+    await setImmediate();
+    (waiting.shift() ?? assert.fail())(entries);
+  };
   return { reads, cache, answer };
 }
 
@@ -53,10 +62,10 @@ describe('reads of removed rows', () => {
   it('report a missing block immediately instead of waiting for it or skipping it', async () => {
     const { reads, answer } = createFixture();
     const none = reads.readRows({ ...EXTENT, head: 9 }, 1, 9);
-    answer();
+    await answer();
     await assert.rejects(none, { reason: 'CORRUPT_ENTRY' });
     const hole = reads.readRows({ ...EXTENT, head: 2 }, 2, 2);
-    answer(createBlockEntry('the one before it'));
+    await answer(createBlockEntry('the one before it'));
     await assert.rejects(hole, { reason: 'CORRUPT_ENTRY' });
   });
 });
@@ -96,7 +105,7 @@ describe('reads of in-memory rows', () => {
     const extent = { ...EXTENT, head: 2 };
     const newest = reads.readRows(extent, 2, 2);
     const value = encodeBlock(2, [Buffer.from('new')]);
-    answer({ key: blockKey(0, CONVERSATION, 2), value });
+    await answer({ key: blockKey(0, CONVERSATION, 2), value });
     await newest;
     assert.equal(reads.peekRows(extent, 1, 2), undefined);
     assert.deepEqual(reads.peekLatest(extent, 1, 2), await newest);
@@ -109,11 +118,11 @@ describe('reads that race with a flush', () => {
     const early = reads.readRows(EXTENT, 1, 1);
     // The flush that rewrote the block completes first.
     cache.invalidate(CONVERSATION);
-    answer(createBlockEntry('secret'));
+    await answer(createBlockEntry('secret'));
     await early;
     assert.equal(reads.peekRows(EXTENT, 1, 1), undefined);
     const late = reads.readRows(EXTENT, 1, 1);
-    answer(createBlockEntry('gone'));
+    await answer(createBlockEntry('gone'));
     assert.deepEqual(await late, [new Uint8Array(Buffer.from('gone'))]);
     assert.equal(reads.peekRows(EXTENT, 1, 1)?.length, 1);
   });
@@ -122,10 +131,10 @@ describe('reads that race with a flush', () => {
     const { reads, cache, answer } = createFixture();
     const early = reads.readOverlays(EXTENT, 1, 1);
     cache.generation++;
-    answer(createOverlayEntry('old'));
+    await answer(createOverlayEntry('old'));
     await early;
     const late = reads.readOverlays(EXTENT, 1, 1);
-    answer(createOverlayEntry('new'));
+    await answer(createOverlayEntry('new'));
     const kept = await late;
     assert.equal(await reads.readOverlays(EXTENT, 1, 1), kept);
     assert.equal(Buffer.from(kept.get(1)?.value ?? []).toString(), 'new');

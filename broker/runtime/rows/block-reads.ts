@@ -7,7 +7,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { BLOCK_ROWS_MAX, decodeBlock, type BlockView } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
-import { blockRange, changeRange, readChangeKey } from '../../../storage-engine/keys.ts';
+import { blockKey, blockRange, changeRange, readChangeKey } from '../../../storage-engine/keys.ts';
 import type { BucketView, ConversationView } from '../../conversation/contract.ts';
 import type { MergeRequest } from '../flush/block-merge.ts';
 import type { ReadMeter } from '../read-meter.ts';
@@ -21,14 +21,17 @@ import {
   type Overlays,
   type StoredOverlay,
 } from './overlays.ts';
+import { SharedLookups } from './shared-lookups.ts';
 import { THREAD_INDEX_SEQUENCE } from '../../conversation/thread-index.ts';
 import type { ArchiveReader } from '../archive/archive-reader.ts';
 import { isStub } from '../archive/segment.ts';
 
 /** The maximum number of blocks fetched by one range read. */
 const BLOCKS_PER_FETCH_MAX = 64;
-/** If a single page spans more than this many blocks, we request that the blocks be merged. */
+/** If a single page spans more than this many blocks of one bucket, we request that the blocks be merged. */
 const BLOCKS_PER_PAGE_MERGED = 8;
+/** Looking up every possible key of this many rows is cheaper than one seek. */
+const LOOKUP_ROWS_MAX = 16;
 
 /**
  * The fields of a conversation view that a read needs. They are copied because a view is only valid for one event loop
@@ -59,10 +62,12 @@ interface BlockReadsOptions {
 
 export class BlockReads {
   readonly #options: BlockReadsOptions;
+  readonly #lookups: SharedLookups;
   blocksRead = 0;
 
   constructor(options: BlockReadsOptions) {
     this.#options = options;
+    this.#lookups = new SharedLookups(options.state);
   }
 
   get archive(): ArchiveReader {
@@ -81,7 +86,10 @@ export class BlockReads {
       const cached = this.#options.cache.getOrCreate(extent.conversation);
       const block = this.#options.cache.find(cached, at);
       const blocks = block === undefined ? await this.#fetch(extent, at, from) : [block];
-      if (block === undefined) opened += blocks.length;
+      if (block === undefined) {
+        const { firstSequence } = findBucket(extent.buckets, highest);
+        opened += blocks.filter(({ first }) => first >= firstSequence).length;
+      }
       for (const view of blocks)
         for (; at >= from && at >= view.first; at--) rows[at - from] = requireRow(view, at);
     }
@@ -137,6 +145,23 @@ export class BlockReads {
     return read;
   }
 
+  /** Like `readOverlays`, but a few rows do not load all of the conversation's overlays into the cache. */
+  async readOverlaysOnce(
+    extent: Extent,
+    from: number,
+    through: number,
+  ): Promise<ReadonlyMap<number, StoredOverlay>> {
+    if (through - from >= LOOKUP_ROWS_MAX) return this.readOverlays(extent, from, through);
+    const keys: Uint8Array[] = [];
+    for (let at = from; at <= through; at++) keys.push(storedOverlayKey(extent.conversation, at));
+    const overlays = new Map<number, StoredOverlay>();
+    const values = await this.#lookups.getMany(keys);
+    extent.meter?.countLookups(values);
+    for (const [i, bytes] of values.entries())
+      if (bytes !== undefined) overlays.set(from + i, decodeStoredOverlay(bytes));
+    return overlays;
+  }
+
   /** Returns the current thread indexes of conversations in one shard, without loading their other overlays. */
   async readThreadIndexes(
     conversations: readonly Uint8Array[],
@@ -179,6 +204,25 @@ export class BlockReads {
   }
 
   /**
+   * Reads blocks backward like `#readBlocks`, but by key and through several buckets, as long as each has few rows. A
+   * quiet conversation would otherwise take a seek for every month. Returns undefined if the first bucket has more rows.
+   */
+  async #lookUpBlocks(extent: Extent, at: number, from: number): Promise<Uint8Array[] | undefined> {
+    const { conversation, buckets } = extent;
+    const keys: Uint8Array[] = [];
+    for (let next = at; next >= from && keys.length < BLOCKS_PER_FETCH_MAX;) {
+      const { bucket, firstSequence } = findBucket(buckets, next);
+      if (next - firstSequence >= LOOKUP_ROWS_MAX) break;
+      for (; next >= firstSequence; next--) keys.push(blockKey(bucket, conversation, next));
+    }
+    if (keys.length === 0) return undefined;
+    const values = await this.#lookups.getMany(keys);
+    extent.meter?.countLookups(values);
+    const oldest = values.findIndex((value, i) => value !== undefined && at - i <= from);
+    return values.slice(0, oldest + 1 || undefined).filter((value) => value !== undefined);
+  }
+
+  /**
    * Reads stored blocks backward, starting with the block that contains `at`. A seek costs several times as much as a
    * further block, so the estimated number of blocks allows for [from, at] crossing a block boundary.
    */
@@ -204,7 +248,8 @@ export class BlockReads {
   async #fetch(extent: Extent, at: number, from: number): Promise<readonly BlockView[]> {
     const { cache } = this.#options;
     const { generation } = cache;
-    let values = await this.#readBlocks(extent, at, from);
+    let values =
+      (await this.#lookUpBlocks(extent, at, from)) ?? (await this.#readBlocks(extent, at, from));
     if (values.some(isStub)) values = await this.archive.resolveBlocks(values, at);
     const blocks = values.map((value) => decodeBlock(value));
     assertContiguous(blocks, at);

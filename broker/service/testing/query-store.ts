@@ -31,7 +31,7 @@ export function queryStore<Req extends Message, Res extends Message>(
         request: getCodec(form.request).encode(request),
       },
       {
-        result: (bytes) => resolve(getCodec(form.response).decode(bytes)),
+        result: (bytes) => resolve(getCodec(form.response).decode(Uint8Array.from(bytes))),
         error: ({ reason, message }) => reject(new ParleyError(reason, message)),
       },
     ),

@@ -75,7 +75,7 @@ async function searchMessages(
     searchWithin(
       request,
       { ...ANONYMOUS, user: reader, userId: encodeId('usr', reader) },
-      { ...directory, decodeContent },
+      { ...directory, decodeContent, shardCount: deps.store.shardCount },
     ),
     { broker: deps.store, search: deps.search },
   );

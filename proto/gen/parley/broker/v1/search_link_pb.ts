@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/broker/v1/search_link.proto.
  */
 export const file_parley_broker_v1_search_link: GenFile = /*@__PURE__*/
-  fileDesc("CiJwYXJsZXkvYnJva2VyL3YxL3NlYXJjaF9saW5rLnByb3RvEhBwYXJsZXkuYnJva2VyLnYxInIKCVRhaWxRdWVyeRIUCgxjb252ZXJzYXRpb24YASABKAwSDwoHdGhyb3VnaBgCIAEoAxIXCg9jaGFuZ2VzX3Rocm91Z2gYAyABKAMSEAoIcm93c19tYXgYBCABKAUSEwoLbWF5X3ByZXZpZXcYBSABKAgiTAoKVGFpbEFuc3dlchIqCgZyYW5nZXMYASADKAsyGi5wYXJsZXkuYnJva2VyLnYxLlRhaWxSb3dzEhIKCmluY29tcGxldGUYAiABKAgiVAoIVGFpbFJvd3MSDQoFZmlyc3QYASABKAMSDAoEbGFzdBgCIAEoAxIVCg1maXJzdF90aW1lX21zGAMgASgDEhQKDGxhc3RfdGltZV9tcxgEIAEoAyKXAQoJU2NhblF1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBINCgVmaXJzdBgCIAEoAxIMCgRsYXN0GAMgASgDEhYKDmJlZm9yZV90aW1lX21zGAQgASgDEhcKD2JlZm9yZV9zZXF1ZW5jZRgFIAEoAxIRCglieXRlc19tYXgYBiABKAUSEwoLbWF5X3ByZXZpZXcYByABKAgijwEKClNjYW5BbnN3ZXISDgoGZGVuaWVkGAEgASgIEjIKCG1lc3NhZ2VzGAIgAygLMiAucGFybGV5LmJyb2tlci52MS5TY2FubmVkTWVzc2FnZRIRCglyZXN0X2xhc3QYAyABKAMSFAoMcmVzdF90aW1lX21zGAQgASgDEhQKDGNoYW5uZWxfbmFtZRgFIAEoCSJUCg5TY2FubmVkTWVzc2FnZRIQCghzZXF1ZW5jZRgBIAEoAxIPCgd0aW1lX21zGAIgASgDEg4KBnNlbmRlchgDIAEoDBIPCgdjb250ZW50GAQgASgMYgZwcm90bzM");
+  fileDesc("CiJwYXJsZXkvYnJva2VyL3YxL3NlYXJjaF9saW5rLnByb3RvEhBwYXJsZXkuYnJva2VyLnYxInIKCVRhaWxRdWVyeRIUCgxjb252ZXJzYXRpb24YASABKAwSDwoHdGhyb3VnaBgCIAEoAxIXCg9jaGFuZ2VzX3Rocm91Z2gYAyABKAMSEAoIcm93c19tYXgYBCABKAUSEwoLbWF5X3ByZXZpZXcYBSABKAgiTAoKVGFpbEFuc3dlchIqCgZyYW5nZXMYASADKAsyGi5wYXJsZXkuYnJva2VyLnYxLlRhaWxSb3dzEhIKCmluY29tcGxldGUYAiABKAgiVAoIVGFpbFJvd3MSDQoFZmlyc3QYASABKAMSDAoEbGFzdBgCIAEoAxIVCg1maXJzdF90aW1lX21zGAMgASgDEhQKDGxhc3RfdGltZV9tcxgEIAEoAyKXAQoJU2NhblF1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBINCgVmaXJzdBgCIAEoAxIMCgRsYXN0GAMgASgDEhYKDmJlZm9yZV90aW1lX21zGAQgASgDEhcKD2JlZm9yZV9zZXF1ZW5jZRgFIAEoAxIRCglieXRlc19tYXgYBiABKAUSEwoLbWF5X3ByZXZpZXcYByABKAgijwEKClNjYW5BbnN3ZXISDgoGZGVuaWVkGAEgASgIEjIKCG1lc3NhZ2VzGAIgAygLMiAucGFybGV5LmJyb2tlci52MS5TY2FubmVkTWVzc2FnZRIRCglyZXN0X2xhc3QYAyABKAMSFAoMcmVzdF90aW1lX21zGAQgASgDEhQKDGNoYW5uZWxfbmFtZRgFIAEoCSJPCgpTY2Fuc1F1ZXJ5EioKBXNjYW5zGAEgAygLMhsucGFybGV5LmJyb2tlci52MS5TY2FuUXVlcnkSFQoNYWZ0ZXJfdGltZV9tcxgCIAEoAyI8CgtTY2Fuc0Fuc3dlchItCgdhbnN3ZXJzGAEgAygLMhwucGFybGV5LmJyb2tlci52MS5TY2FuQW5zd2VyIlQKDlNjYW5uZWRNZXNzYWdlEhAKCHNlcXVlbmNlGAEgASgDEg8KB3RpbWVfbXMYAiABKAMSDgoGc2VuZGVyGAMgASgMEg8KB2NvbnRlbnQYBCABKAxiBnByb3RvMw");
 
 /**
  * Locates a conversation's unindexed plaintext rows that the caller can read.
@@ -218,6 +218,51 @@ export const ScanAnswerSchema: GenMessage<ScanAnswer> = /*@__PURE__*/
   messageDesc(file_parley_broker_v1_search_link, 4);
 
 /**
+ * Scans several conversations of one shard. A scan in another shard returns all of its rows as the rest.
+ *
+ * @generated from message parley.broker.v1.ScansQuery
+ */
+export type ScansQuery = Message<"parley.broker.v1.ScansQuery"> & {
+  /**
+   * @generated from field: repeated parley.broker.v1.ScanQuery scans = 1;
+   */
+  scans: ScanQuery[];
+
+  /**
+   * The 30-day buckets that end before this time are not read, and remain as the rest.
+   *
+   * @generated from field: int64 after_time_ms = 2;
+   */
+  afterTimeMs: bigint;
+};
+
+/**
+ * Describes the message parley.broker.v1.ScansQuery.
+ * Use `create(ScansQuerySchema)` to create a new message.
+ */
+export const ScansQuerySchema: GenMessage<ScansQuery> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_search_link, 5);
+
+/**
+ * @generated from message parley.broker.v1.ScansAnswer
+ */
+export type ScansAnswer = Message<"parley.broker.v1.ScansAnswer"> & {
+  /**
+   * One for each scan, in order.
+   *
+   * @generated from field: repeated parley.broker.v1.ScanAnswer answers = 1;
+   */
+  answers: ScanAnswer[];
+};
+
+/**
+ * Describes the message parley.broker.v1.ScansAnswer.
+ * Use `create(ScansAnswerSchema)` to create a new message.
+ */
+export const ScansAnswerSchema: GenMessage<ScansAnswer> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_search_link, 6);
+
+/**
  * @generated from message parley.broker.v1.ScannedMessage
  */
 export type ScannedMessage = Message<"parley.broker.v1.ScannedMessage"> & {
@@ -251,5 +296,5 @@ export type ScannedMessage = Message<"parley.broker.v1.ScannedMessage"> & {
  * Use `create(ScannedMessageSchema)` to create a new message.
  */
 export const ScannedMessageSchema: GenMessage<ScannedMessage> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_search_link, 5);
+  messageDesc(file_parley_broker_v1_search_link, 7);
 
