@@ -9,13 +9,17 @@ export interface Cost {
   readonly bytes: number;
   readonly requests: number;
   readonly p99Ms?: number;
+  /** The first run of a repeated row, which fills the caches. */
+  readonly firstCpuMs?: number;
 }
 
 /** Each phase ends after this many runs or this much CPU time. */
 const WARM_UP = { runsMin: 1, runsMax: 100, cpuMs: 400 };
 const MEASUREMENT = { runsMin: 3, runsMax: 21, cpuMs: 300 };
 /** A run this long needs no repeats. */
-const LONG_MS = 2000;
+const LONG_MS = 1000;
+/** A run this long needs no warm-up either. */
+const VERY_LONG_MS = 10_000;
 const IDLE_CORES = 0.04;
 const IDLE_WAIT_MS_MAX = 600_000;
 
@@ -51,17 +55,20 @@ export class Meter {
   ): Promise<Cost> {
     this.#readCpuMs = () => this.#readPreciseCpuMs();
     let costs: Cost[] = [];
+    let firstCpuMs: number | undefined;
     for (const { runsMin, runsMax, cpuMs } of [WARM_UP, MEASUREMENT]) {
       this.#findProcesses();
       const untilMs = this.#readCpuMs() + cpuMs;
       costs = [];
       while (costs.length < runsMin || (costs.length < runsMax && this.#startMs < untilMs)) {
         const cost = await this.#measure(run).finally(cleanUp);
-        if (cost.cpuMs > LONG_MS) return cost;
+        if (cost.cpuMs > LONG_MS && firstCpuMs !== undefined) return { ...cost, firstCpuMs };
+        if (cost.cpuMs > VERY_LONG_MS) return cost;
+        firstCpuMs ??= cost.cpuMs;
         costs.push(cost);
       }
     }
-    return computeMedians(costs) as Cost;
+    return { ...(computeMedians(costs) as Cost), firstCpuMs: firstCpuMs ?? 0 };
   }
 
   /** Waits for a period in which the server is idle. */
