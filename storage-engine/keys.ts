@@ -16,6 +16,8 @@
  *   o       overlay                        the same fields as a block
  *   s       shard metadata                 u16 shard, u8 part
  *   t       staged part of a transfer      u16 shard, u32 part number
+ *   u       evicted unread thread          u16 slot, conversation ID, u8 0, u48 root
+ *           its unread follower            u16 slot, conversation ID, u8 1, or 2 if mentioned, u32 member slot, u48 root
  *   x       expiring message               u16 shard, u48 time, conversation ID, u48 sequence number
  *           channel                        the same fields, with time and sequence number 0
  */
@@ -33,6 +35,7 @@ export const PREFIX = {
   overlay: 0x6f,
   shard: 0x73,
   staged: 0x74,
+  unreadThread: 0x75,
   due: 0x78,
 } as const;
 
@@ -136,6 +139,30 @@ export function changeKey(conversation: Uint8Array, changeSequence: number): Uin
   const key = conversationPrefix(PREFIX.change, conversation, 6);
   writeU48(key, CONVERSATION_PREFIX_BYTES, changeSequence);
   return key;
+}
+
+export function evictedThreadKey(conversation: Uint8Array, root: number): Uint8Array {
+  const key = conversationPrefix(PREFIX.unreadThread, conversation, 1 + 6);
+  writeU48(key, CONVERSATION_PREFIX_BYTES + 1, root);
+  return key;
+}
+
+export function unreadThreadKey(
+  conversation: Uint8Array,
+  memberSlot: number,
+  isMentioned: boolean,
+  root: number,
+): Uint8Array {
+  const key = conversationPrefix(PREFIX.unreadThread, conversation, 1 + 4 + 6);
+  key[CONVERSATION_PREFIX_BYTES] = isMentioned ? 2 : 1;
+  writeU32(key, CONVERSATION_PREFIX_BYTES + 1, memberSlot);
+  writeU48(key, CONVERSATION_PREFIX_BYTES + 5, root);
+  return key;
+}
+
+/** Parses a key from `evictedThreadKey` or `unreadThreadKey`. */
+export function readThreadKeyRoot(key: Uint8Array): number {
+  return readU48(key, key.length - 6);
 }
 
 /** The key of a row that was erased while under a legal hold. */

@@ -82,14 +82,14 @@ function* updateThread(
 }
 
 function* listThreads(
-  { pageSize, pageToken }: Plain<ListThreadsRequest>,
+  { pageSize, pageToken, unreadOnly }: Plain<ListThreadsRequest>,
   caller: Caller,
   context: GatewayContext,
 ): Routine<Fields<ResponseOf<'Threads.List'>>> {
   const size = pageSize <= 0 ? PAGE_DEFAULT : Math.min(pageSize, PAGE_MAX);
   const after = pageToken === '' ? undefined : decodePageToken(pageToken, caller);
   const answers = yield* repeatAfterSplit(context, () =>
-    queryShards({ after, limit: size + 1 }, caller, context),
+    queryShards({ after, limit: size + 1, unreadOnly }, caller, context),
   );
   const positions = answers.flatMap((answer) => answer.threads).sort(compareThreads);
   const threads = [];
@@ -116,7 +116,11 @@ function* listThreads(
 
 /** Queries every shard that holds one of the caller's conversations. */
 function* queryShards(
-  page: { readonly after: ThreadPosition | undefined; readonly limit: number },
+  page: {
+    readonly after: ThreadPosition | undefined;
+    readonly limit: number;
+    readonly unreadOnly: boolean;
+  },
   caller: Caller,
   context: GatewayContext,
 ): Routine<readonly Plain<ThreadsAnswer>[]> {

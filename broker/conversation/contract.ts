@@ -8,6 +8,7 @@ import type { AccessChange } from '../../core/commands/access-changes.ts';
 import type { Reason } from '../../core/errors.ts';
 import type { ShardSettings } from './shard-settings.ts';
 import type { ConversationProperties, GroupSettings } from '../../core/commands/command.ts';
+import type { IndexEntry } from './thread-index.ts';
 import type { ThreadState } from './thread-state.ts';
 
 /** A stored piece of a conversation's live state: a header, member page or sender record. */
@@ -89,6 +90,8 @@ export interface ThreadChange {
   readonly changeSequence: number;
   /** The conversation's new thread index. */
   readonly index: Uint8Array;
+  /** The changes to the unread threads outside that index. */
+  readonly evicted: readonly IndexEntry[];
   /** The users to notify: the followers, all members who can read the root, or one user. */
   readonly audience: 'followers' | 'readers' | Uint8Array;
 }
@@ -308,6 +311,8 @@ export interface ConversationView {
   /** Whether the conversation that this former member knew was deleted, even if its ID has been reused since. */
   wasDeletedFor(user: Uint8Array): boolean;
   me(user: Uint8Array): MyView | undefined;
+  /** Returns the unread messages in the main timeline that mention the member by name, oldest first. */
+  listUnreadMentions(user: Uint8Array): readonly number[];
   /** Returns the permanent number that identifies a user in reactions, or -1 if the user was never a member. */
   findSlot(user: Uint8Array): number;
   /** Whether the user has a slot. In a keyed group, omits users who left before its oldest row, because keys are reused. */

@@ -47,6 +47,8 @@ export const FEATURE_LEVEL = {
   knownSequence: 11,
   /** Following or unfollowing a thread is a change that the user's devices sync. */
   syncedFollows: 12,
+  /** Threads record unread mentions, and unread threads are stored after they leave the thread index. */
+  unreadThreads: 13,
 } as const;
 
 /**
@@ -56,4 +58,4 @@ export const FEATURE_LEVEL = {
 export const FEATURE_LEVEL_MIN: number = 12;
 
 /** The highest level that this version supports. */
-export const FEATURE_LEVEL_MAX: number = 12;
+export const FEATURE_LEVEL_MAX: number = 13;

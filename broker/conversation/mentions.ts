@@ -86,6 +86,15 @@ export class MentionList {
     return this.#countSlotEntries();
   }
 
+  /** Returns the sequence numbers in ascending order. */
+  list(slot: number): number[] {
+    this.#seek(slot);
+    const sequences: number[] = [];
+    for (let i = 0; i < this.#count; i++)
+      if (this.#isSlotEntry(i)) sequences.push(this.#readSequence(i));
+    return sequences.sort((a, b) => a - b);
+  }
+
   listHidden(slot: number): HiddenRow[] {
     this.#seek(slot, HIDDEN);
     const rows: HiddenRow[] = [];

@@ -264,6 +264,10 @@ export class ResidentView implements ConversationView {
     };
   }
 
+  listUnreadMentions(user: Uint8Array): readonly number[] {
+    return this.#seekPresentMember(user) ? this.#live.mentions.list(this.#live.member.slot) : [];
+  }
+
   findSlot(user: Uint8Array): number {
     return this.#live.findSlot(user, 0);
   }

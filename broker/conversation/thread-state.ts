@@ -5,6 +5,7 @@
  * - u53 sequence number of the last row that added or removed a reply
  * - u32 count, then each reply: u53 sequence number, u53 timestamp, u32 sender slot, u8 that is 1 if it is silent
  * - u32 count, then each member: 16-byte user ID, u32 slot, u8 FOLLOW value, u53 read marker
+ * - until the end, each member with an unread mention: u32 slot, u53 sequence number of the last one
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 
@@ -30,6 +31,8 @@ export interface ThreadMember {
   readonly user: Uint8Array;
   follow: number;
   readThrough: number;
+  /** No later reply mentions the member. This reply may have lost its mention. Stored only while it is unread. */
+  lastMention?: number;
 }
 
 export interface ThreadState {
@@ -48,6 +51,8 @@ export function encodeThread({ changeSequence, replies, members }: ThreadState):
   out.u32(members.size);
   for (const [slot, { user, follow, readThrough }] of members)
     out.raw(user).u32(slot).u8(follow).u53(readThrough);
+  for (const [slot, { readThrough, lastMention = 0 }] of members)
+    if (lastMention > readThrough) out.u32(slot).u53(lastMention);
   return out.finish();
 }
 
@@ -62,11 +67,16 @@ export function decodeThread(bytes: Uint8Array | undefined): ThreadState {
     slot: input.u32(),
     isSilent: input.u8() === 1,
   }));
-  const members = input.list(input.u32(), MEMBER_BYTES, () => {
+  const entries = input.list(input.u32(), MEMBER_BYTES, () => {
     const user = input.raw(16);
     return [input.u32(), { user, follow: input.u8(), readThrough: input.u53() }] as const;
   });
-  return { changeSequence, replies, members: new Map(members) };
+  const members = new Map<number, ThreadMember>(entries);
+  while (input.remaining > 0) {
+    const [member, lastMention] = [members.get(input.u32()), input.u53()];
+    if (member !== undefined) member.lastMention = lastMention;
+  }
+  return { changeSequence, replies, members };
 }
 
 export function getLastReplySequence({ replies }: ThreadState): number {

@@ -121,6 +121,25 @@ describe('thread replies', () => {
     getSequence(shard.apply(build()));
   });
 
+  it('record an unread mention only from their level on, and only until it is read', () => {
+    const getSuffix = (featureLevel: number, readThrough: number): string => {
+      const { shard, id, build } = createFixture({}, featureLevel);
+      const replied = shard.apply(build({ mentions: [ANA] }));
+      const header = { kind: COMMAND_KIND.updateThread, timeMs: 0, key: id, caller: ANA };
+      const read = shard.apply(
+        encodeCommand({ ...header, root: ROOT, following: true, readThrough }),
+      );
+      const { overlay } = read.thread ?? replied.thread ?? assert.fail();
+      // One reply and two members take 95 bytes.
+      return hex(decodeOverlay(overlay).thread?.subarray(95) ?? EMPTY);
+    };
+    const level = FEATURE_LEVEL.unreadThreads;
+    assert.deepEqual(
+      [getSuffix(level - 1, 0), getSuffix(level, 0), getSuffix(level, ROOT + 1)],
+      ['', '000000000300000000000000', ''],
+    );
+  });
+
   it('push the least recently active thread out of a full index, until it gets a reply', () => {
     const { shard, build } = createFixture();
     let applied = shard.apply(build());

@@ -2,6 +2,7 @@
  * Applies replies, their edits and deletions, follows and read markers to threads. Each change rewrites the root's overlay
  * (thread-state.ts) and the conversation's thread index (thread-index.ts), so both must be in the target cache.
  */
+import { sameBytes } from '../../core/bytes.ts';
 import type { SendView, UpdateThreadCommand } from '../../core/commands/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import { isMessage, ROW_FLAG, RowView } from '../../core/commands/row.ts';
@@ -59,8 +60,9 @@ export function addReply(context: ApplyContext, reply: RowView): ThreadChange {
     const member = getMember(context, state, slot);
     if (member.follow === FOLLOW.unset) follow(state, member);
   }
-  for (const slot of listMentioned(context, mentions, threadRoot))
-    follow(state, getMember(context, state, slot));
+  const mentioned = listMentioned(context, mentions, threadRoot);
+  for (const slot of mentioned) follow(state, getMember(context, state, slot));
+  recordMentions(context, state, mentioned, reply);
   const slot = live.findSlot(reply.sender, 0);
   follow(state, getMember(context, state, slot));
   state.replies.push({ sequence, timeMs, slot, isSilent: reply.has(ROW_FLAG.silent) });
@@ -85,9 +87,11 @@ export function followEditedMentions(
   const thread = openThread(context, root);
   const { state } = thread;
   const followers = added.filter((slot) => state.members.get(slot)?.follow !== FOLLOW.on);
-  if (state.replies.length === 0 || followers.length === 0) return {};
+  if (state.replies.length === 0) return {};
   const readThrough = root === message.sequence ? undefined : message.sequence - 1;
   for (const slot of followers) follow(state, getMember(context, state, slot), readThrough);
+  const isRecorded = root !== message.sequence && recordMentions(context, state, added, message);
+  if (followers.length === 0 && !isRecorded) return {};
   return { thread: { ...storeThread(context, thread), audience: 'followers' } };
 }
 
@@ -130,6 +134,29 @@ export function applyThreadUpdate(
   live.member.ownChangeIndex = context.index;
   live.markMemberDirty(live.member.slot);
   return { ...result, thread: change, registers: [{ user: member.user, what: 'hiddenMarks' }] };
+}
+
+/** Lets Activity find an unread mention without reading every reply. Returns true if the state changed. */
+function recordMentions(
+  context: ApplyContext,
+  state: ThreadState,
+  slots: readonly number[],
+  reply: RowView,
+): boolean {
+  if (!keepsUnreadThreads(context) || reply.has(ROW_FLAG.silent)) return false;
+  let isChanged = false;
+  for (const slot of slots) {
+    const member = getMember(context, state, slot);
+    const known = Math.max(member.readThrough, member.lastMention ?? 0);
+    if (reply.sequence <= known || sameBytes(member.user, reply.sender)) continue;
+    member.lastMention = reply.sequence;
+    isChanged = true;
+  }
+  return isChanged;
+}
+
+function keepsUnreadThreads({ settings }: ApplyContext): boolean {
+  return settings.featureLevel >= FEATURE_LEVEL.unreadThreads;
 }
 
 function supportsNotificationRule({ settings }: ApplyContext): boolean {
@@ -204,10 +231,11 @@ function openThread({ live, targets }: ApplyContext, root: number): OpenThread {
  * reply occupies the position itself, and an update has no sequence number. A root that never changed uses its own.
  */
 function storeThread(
-  { live, targets }: ApplyContext,
+  context: ApplyContext,
   { row, overlay, state }: OpenThread,
   reply?: RowView,
 ): Omit<ThreadChange, 'audience'> {
+  const { live, targets } = context;
   const root = row.sequence;
   const isFirstChange = overlay.changeSequence === 0;
   const change = reply ?? (isFirstChange ? row : undefined);
@@ -222,7 +250,8 @@ function storeThread(
   }
   const before = targets.get(live.resident, THREAD_INDEX_SEQUENCE);
   invariant(before !== undefined, 'threads.index-resident', { root });
-  const index = updateThreadIndex(before.overlay, { root, state }, live.header.firstKept);
+  const options = { firstKept: live.header.firstKept, keepsUnread: keepsUnreadThreads(context) };
+  const { index, evicted } = updateThreadIndex(before.overlay, { root, state }, options);
   targets.setOverlay(live.resident, THREAD_INDEX_SEQUENCE, index);
-  return { root, state, overlay: value, changeSequence, index };
+  return { root, state, overlay: value, changeSequence, index, evicted };
 }

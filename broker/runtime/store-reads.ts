@@ -37,6 +37,8 @@ import type { Heads } from './journal/heads.ts';
 import { readLogAfter, type UnflushedLog } from './journal/read-log.ts';
 import type { LogPage } from './journal/log-page.ts';
 import { toExtent, type BlockReads, type Extent } from './rows/block-reads.ts';
+import type { FollowedThread } from '../conversation/thread-index.ts';
+import type { EvictedThreads, ThreadFollower } from './rows/evicted-threads.ts';
 import type { Overlays, StoredOverlay } from './rows/overlays.ts';
 import { ReadMeter } from './read-meter.ts';
 import type { Shard } from './shard/shard.ts';
@@ -61,6 +63,7 @@ interface ReadableShard {
   readonly accounts: AccountMachine;
   readonly heads: Heads;
   readonly overlays: Overlays;
+  readonly evictedThreads: EvictedThreads;
   readonly erasures: Erasures;
   readonly held: HeldRows;
   readonly access: AccessJournal;
@@ -275,6 +278,16 @@ export class StoreReads {
     const { overlays } = this.#getShardById(raws[0]);
     this.meter.countDiskRead(raws.length);
     return this.#readStored((reads) => reads.readThreadIndexes(raws, overlays));
+  }
+
+  /** Returns the member's unread threads that have left the thread index. */
+  async readEvictedThreads(follower: ThreadFollower): Promise<readonly FollowedThread[]> {
+    const { evictedThreads } = this.#getShardById(follower.raw);
+    const threads = await this.#readStored((reads) =>
+      reads.readEvictedThreads(follower, evictedThreads),
+    );
+    this.meter.countDiskRead(threads.length);
+    return threads;
   }
 
   /** Returns the sequence number of the newest row at or before the given time, or 0 if there is none. */

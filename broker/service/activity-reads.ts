@@ -1,4 +1,4 @@
-/** Finds the mentions, thread replies and reactions that concern the caller in a conversation's newest rows. */
+/** Finds the mentions, thread replies and reactions that concern the caller in a conversation's newest rows, and older unread ones. */
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import { getMentionText } from '../../core/portable/messages/mention-entities.ts';
@@ -19,6 +19,7 @@ import { readListedMentions } from './listed-mentions.ts';
 import { readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { encodeMessage, isErased } from './render.ts';
+import { UnreadRows } from './unread-rows.ts';
 
 const ROWS_MAX = 1_000;
 const BYTES_MAX = 1024 * 1024;
@@ -47,6 +48,7 @@ export async function readActivity(
   if (query.ifChangedAfter > 0 && !scan.hasRevisions && scan.items.length === 0)
     return { response: { unchanged: true }, index };
   await scan.continueDownTo(1).catch(ignoreArchiveError);
+  await scan.addOlderUnread().catch(ignoreArchiveError);
   return { response: { items: scan.items, truncated: scan.isTruncated }, index };
 }
 
@@ -63,6 +65,8 @@ class ActivityScan {
   readonly #targets = new Map<number, Plain<Message> | undefined>();
   readonly #seenReactions = new Set<string>();
   #next: number;
+  /** The oldest row that has been checked. */
+  #oldest: number;
   #bytes = 0;
   #isFull = false;
 
@@ -78,6 +82,7 @@ class ActivityScan {
     this.#readThrough = readThrough;
     this.#userId = encodeId('usr', context.caller.user);
     this.#next = readable.head;
+    this.#oldest = readable.head + 1;
   }
 
   /** True if a limit or an unavailable archive ended the scan before the first row and before `sinceMs`. */
@@ -87,7 +92,7 @@ class ActivityScan {
 
   async continueDownTo(sequence: number): Promise<void> {
     const { raw, first, head } = this.#readable;
-    const { conversationId, sinceMs, limit } = this.#query;
+    const { sinceMs, limit } = this.#query;
     const from = Math.max(sequence, first, head - ROWS_MAX + 1);
     while (this.#next >= from) {
       const range = { from, through: this.#next, limit: ROWS_AT_ONCE, newest: true };
@@ -95,7 +100,7 @@ class ActivityScan {
       this.#next = (rows[0]?.sequence ?? 0) - 1;
       for (const current of rows.toReversed()) {
         const row = new RowView(current.row);
-        const { timeMs, sender, bodyKind } = row;
+        const { timeMs, bodyKind } = row;
         this.#bytes += getRowBytes(current);
         if (timeMs < sinceMs || this.#bytes > BYTES_MAX || this.items.length >= limit) {
           this.#isFull = timeMs >= sinceMs;
@@ -103,14 +108,37 @@ class ActivityScan {
           return;
         }
         this.hasRevisions ||= REVISING_KINDS.has(bodyKind);
-        if (sameBytes(sender, this.#context.caller.user) || isErased(current)) continue;
-        const item = await (bodyKind === BODY_KIND.reaction
-          ? this.#matchReaction(row)
-          : this.#matchMessage(current, row));
-        if (item !== undefined)
-          this.items.push({ ...item, conversationId, timeMs, userId: encodeId('usr', sender) });
+        const item = await this.#match(current, row);
+        if (item !== undefined) this.items.push(item);
+        this.#oldest = current.sequence;
       }
     }
+  }
+
+  /** Adds the unread mentions and thread replies that precede the scanned rows, in no particular order. */
+  async addOlderUnread(): Promise<void> {
+    const { unreadLimit, seenMs } = this.#query;
+    if (unreadLimit <= 0 || this.#oldest <= this.#readable.first) return;
+    const rows = new UnreadRows(this.#context, this.#readable, { before: this.#oldest, seenMs });
+    const added = new Set<number>();
+    for await (const current of rows.iterate()) {
+      const item = await this.#match(current, new RowView(current.row));
+      if (item === undefined || item.messageRead === true || added.has(current.sequence)) continue;
+      this.items.push(item);
+      if (added.add(current.sequence).size < unreadLimit) continue;
+      this.#isFull = true;
+      return;
+    }
+  }
+
+  async #match(current: CurrentRow, row: RowView): Promise<Fields<ActivityItem> | undefined> {
+    const { timeMs, sender, bodyKind } = row;
+    if (sameBytes(sender, this.#context.caller.user) || isErased(current)) return undefined;
+    const item = await (bodyKind === BODY_KIND.reaction
+      ? this.#matchReaction(row)
+      : this.#matchMessage(current, row));
+    const { conversationId } = this.#query;
+    return item && { ...item, conversationId, timeMs, userId: encodeId('usr', sender) };
   }
 
   async #matchMessage(

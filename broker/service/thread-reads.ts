@@ -15,18 +15,12 @@ import type {
   GetThreadRequest,
   GetThreadResponse,
 } from '../../proto/gen/parley/client/v1/threads_pb.ts';
-import { decodeOverlay } from '../conversation/overlay.ts';
-import { listFollowedThreads } from '../conversation/thread-index.ts';
-import {
-  decodeThread,
-  FOLLOW,
-  getFollowerState,
-  type ThreadState,
-} from '../conversation/thread-state.ts';
+import { FOLLOW } from '../conversation/thread-state.ts';
 import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
 import type { StoreReads } from '../runtime/store-reads.ts';
 import { openReadable, type ReadableConversation } from './access.ts';
+import { readFollowedThreads, toThreadState, type Follower } from './followed-threads.ts';
 import { clampPageSize, PAGE_BYTES_MAX, readMessage, readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
 import { renderMessage } from './render.ts';
@@ -35,11 +29,9 @@ import { renderMessage } from './render.ts';
 const RANGE_ROWS_MAX = 64;
 const REPLIES_AT_ONCE = 50;
 
-type Follower = Pick<ReadableConversation, 'raw' | 'slot' | 'first' | 'hidden'>;
-
 export const THREAD_READS = {
   'Threads.Get': getThread,
-  'Link.Threads': readFollowedThreads,
+  'Link.Threads': listThreads,
 } satisfies Partial<Reads>;
 
 /** Rejects unless the caller can read the message and it can have replies. */
@@ -136,30 +128,32 @@ async function readScattered(
   return (await Promise.all(ranges)).flat();
 }
 
-async function readFollowedThreads(
+async function listThreads(
   { reads, caller }: ReadContext,
-  { shard, conversations, after, limit }: Plain<ThreadsQuery>,
+  { shard, conversations, after, limit, unreadOnly }: Plain<ThreadsQuery>,
 ): Promise<ReadResult<ThreadsAnswer>> {
   const index = await reads.readIndex(shard);
-  const raws = splitRawIds(conversations);
   const followers: Follower[] = [];
-  await reads.loadConversations(raws, (_, view) => {
-    const me = view !== undefined && view.overlayCount > 0 ? view.me(caller.user) : undefined;
-    if (view === undefined || me === undefined || reads.isQuarantined(view.conversation)) return;
+  const mentioned = new Set<Uint8Array>();
+  await reads.loadConversations(splitRawIds(conversations), (_, view) => {
+    if (view === undefined || (view.overlayCount === 0 && !unreadOnly)) return;
+    const me = view.me(caller.user);
+    if (me === undefined || reads.isQuarantined(view.conversation)) return;
     const [raw, slot] = [view.conversation.slice(), view.findSlot(caller.user)];
-    followers.push({ raw, slot, first: me.historyFrom, hidden: new Set(me.hidden) });
+    if (me.mentionCount > 0) mentioned.add(raw);
+    if (view.overlayCount > 0)
+      followers.push({ raw, slot, first: me.historyFrom, hidden: new Set(me.hidden) });
   });
   const indexes = await reads.readThreadIndexes(followers.map(({ raw }) => raw));
   const threads: ThreadPosition[] = [];
   let unreadThreads = 0;
   for (const [i, follower] of followers.entries()) {
-    const { raw, slot, first, hidden } = follower;
-    const lastHidden = Math.max(0, ...hidden);
-    for (const { root, timeMs, hasUnread } of listFollowedThreads(indexes[i] ?? EMPTY, slot)) {
-      if (root < first || hidden.has(root)) continue;
-      if (hasUnread && (lastHidden < root || (await hasVisibleUnread(reads, follower, root))))
-        unreadThreads++;
-      const position = { conversation: raw, root, timeMs };
+    const followed = await readFollowedThreads(reads, follower, indexes[i] ?? EMPTY);
+    for (const { root, timeMs, hasUnread, isMentioned } of followed) {
+      if (hasUnread) unreadThreads++;
+      else if (unreadOnly) continue;
+      if (isMentioned) mentioned.add(follower.raw);
+      const position = { conversation: follower.raw, root, timeMs };
       if (after === undefined || compareThreads(position, after) > 0) threads.push(position);
     }
   }
@@ -167,20 +161,12 @@ async function readFollowedThreads(
     response: {
       threads: threads.sort(compareThreads).slice(0, limit),
       unreadThreads,
+      mentioned: unreadOnly ? Buffer.concat([...mentioned]) : EMPTY,
       // A 0.7.0 gateway otherwise makes its clients reload the list after each reconnect.
       syncsFollows: true,
     },
     index,
   };
-}
-
-async function hasVisibleUnread(
-  reads: StoreReads,
-  { raw, slot, hidden }: Follower,
-  root: number,
-): Promise<boolean> {
-  const state = toThreadState(await readRow(reads, raw, root).catch(ignoreArchiveError));
-  return getFollowerState(state, slot, hidden).unreadCount > 0;
 }
 
 /** Returns the followers and other readers of the threads that these rows reply in. */
@@ -206,8 +192,4 @@ export async function readNoticeThreads(
     threads.push({ threadRoot, followers, readers });
   }
   return threads;
-}
-
-function toThreadState(root: CurrentRow | undefined): ThreadState {
-  return decodeThread(decodeOverlay(root?.overlay ?? EMPTY).thread);
 }

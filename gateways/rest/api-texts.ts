@@ -74,7 +74,7 @@ Schedule.Cancel: Cancels an item.
 Schedule.List: Lists your items that have not been sent or canceled, ordered by ID.
 Threads.Get: Returns a thread's root message and a page of its replies. Deleted replies are omitted, and a deleted root keeps its thread. A page of large replies can be shorter than \`limit\`.
 Threads.Update: Follows or unfollows a thread, or marks its replies as read, on all your devices. You also follow a thread automatically if it involves you. When you start to follow, the existing replies count as read.
-Threads.List: Lists the threads that you follow, most recently active first. It covers the 500 most recently active threads of each conversation, and omits threads without replies. To read only \`unreadThreads\`, set \`pageSize\` to 1.
+Threads.List: Lists the threads that you follow, most recently active first. It covers the 500 most recently active threads of each conversation, and older threads until you read them. It omits threads without replies. To read only \`unreadThreads\`, set \`pageSize\` to 1.
 UserData.Put: Creates, replaces or deletes a record. Your other devices receive a \`hint\` frame with the topic \`userData\`.
 UserData.List: Lists the records that changed after a revision, oldest change first. Only the latest 200 deletions are listed. If your number of records differs from \`total\` after the last page, discard them and list again from revision 0.
 Channels.List: Lists or searches channels, ordered by name. Names that start with the query come first.
@@ -117,7 +117,7 @@ Keys.PutVault: Writes an entry to your vault, which is shared by your devices an
 Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
 Notifications.GetSettings: Returns your notification settings. For a single conversation, see \`Conversations.SetMyState\`.
 Notifications.UpdateSettings: Changes the fields that are present. Your other devices receive a \`hint\` frame with the topic \`notifications\`.
-Notifications.ListActivity: Lists up to 200 mentions, keyword matches, replies in threads that you follow and reactions to your messages, newest first. It covers the last 14 days, within the newest 1,000 rows of your 50 most recently active conversations. For end-to-end encrypted messages, it lists only thread replies.
+Notifications.ListActivity: Lists up to 200 mentions, keyword matches, replies in threads that you follow and reactions to your messages, newest first. It covers the last 14 days, within the newest 1,000 rows of your 50 most recently active conversations, and unread mentions and replies of any age, which a full list keeps first. For end-to-end encrypted messages, it lists only thread replies and the mentions that their senders list.
 Notify.Send: Sends a push notification from a service. The call requires a service token with the \`notify\` scope. \`data\` is passed to the app.
 Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
 Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` sets how many of the newest messages are returned (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` for your own messages.
@@ -664,6 +664,7 @@ GetThreadResponse.asOf: The conversation's latest sequence number at the time of
 UpdateThreadRequest.following: Unchanged if absent. If you start to follow and also set readThrough, the replies after it stay unread.
 UpdateThreadRequest.readThrough: The sequence of the last reply that you have read. The marker never moves back.
 ListThreadsRequest.pageSize: From 1 to 100. Defaults to 30.
+ListThreadsRequest.unreadOnly: Omits threads without unread replies. You can change this field from one page to the next.
 ListThreadsResponse.unreadThreads: The number of followed threads that have unread replies.
 ListThreadsResponse.reloadAfterReconnect: The list changes only if sync reports a change to a conversation. If this field is true, a thread could not be read, so load the list again after the next reconnect anyway.
 UserRecord.value: Empty if the record was deleted.
@@ -804,7 +805,7 @@ QuietDayList.days: At most one for each weekday.
 KeywordList.words: At most 50 keywords of up to 50 characters each.
 ListActivityRequest.conversationId: Limits the list to one conversation. The list is empty if you are not a member.
 ListActivityRequest.ifChangedAfter: With \`conversationId\`, the conversation's head at the time of your last call. If no later row affects the list, the response only has \`unchanged\` set.
-ListActivityResponse.truncated: True if older items may be missing. The list has up to 200 items from the newest 1,000 rows or 1 MiB of 50 conversations. Set \`conversationId\` to list one conversation.
+ListActivityResponse.truncated: True if older items may be missing. The list has up to 200 items from the newest 1,000 rows or 1 MiB of 50 conversations, and from older unread messages. Set \`conversationId\` to list one conversation.
 ActivityItem.kind: \`mention\`, \`here\`, \`keyword\`, \`reply\` or \`reaction\`.
 ActivityItem.sequence: The message to show. For a reaction, this is your own message.
 ActivityItem.userId: The user who wrote or reacted.

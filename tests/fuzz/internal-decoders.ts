@@ -261,7 +261,13 @@ const READS: DecoderTable = {
   ],
   threads: [[encodeThread(THREAD)], decodeThread],
   'thread indexes': [
-    [updateThreadIndex(new Uint8Array(0), { root: 2, state: THREAD }, 0)],
+    [
+      updateThreadIndex(
+        new Uint8Array(0),
+        { root: 2, state: THREAD },
+        { firstKept: 0, keepsUnread: true },
+      ).index,
+    ],
     (bytes) => listFollowedThreads(bytes, 0),
   ],
   'stored changes of rows': [

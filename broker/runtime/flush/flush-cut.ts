@@ -36,6 +36,11 @@ import {
   type PendingOverlay,
 } from '../rows/overlays.ts';
 import { isQuarantineEntry, putExpiryChanges, type ExpiryChange } from '../trims/expiry-index.ts';
+import {
+  eraseEvictedThreads,
+  putEvictedThreads,
+  type EvictedThread,
+} from '../rows/evicted-threads.ts';
 import { eraseOverlays, type TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { eraseStored, type Erasure } from './erasures.ts';
 import { putHeld, type HeldRow } from './held-rows.ts';
@@ -50,6 +55,7 @@ export interface FlushCut {
   readonly units: readonly DirtyUnit[];
   readonly pages: readonly DirtyDirectoryPage[];
   readonly overlays: readonly PendingOverlay[];
+  readonly evictedThreads: readonly EvictedThread[];
   readonly erasures: readonly Erasure[];
   readonly held: readonly HeldRow[];
   readonly due: readonly ExpiryChange[];
@@ -102,10 +108,13 @@ export async function writeCut(
     if (slices.isOver) await slices.yieldToLoop();
   }
   if (cut.overlays.length > 0) await putOverlays(cut.overlays, batch, state);
+  if (cut.evictedThreads.length > 0)
+    await putEvictedThreads(cut.evictedThreads, batch, state, slices);
   for (const held of cut.held) putHeld(held, batch);
   if (cut.erasures.length > 0) await eraseStored(state, batch, cut.erasures);
   putExpiryChanges(cut.due, batch);
   if (cut.trimmed.length > 0) await eraseOverlays(state, batch, cut.trimmed);
+  for (const trimmed of cut.trimmed) await eraseEvictedThreads(state, batch, trimmed);
   if (slices.isOver) await slices.yieldToLoop();
   const { shard, journal } = cut;
   if (journal !== undefined) batch.put(journalKey(shard, journal.firstIndex), journal.value);

@@ -52,6 +52,7 @@ class CountingShard implements FlushableShard {
       units: [],
       pages: [],
       overlays: [],
+      evictedThreads: [],
       erasures: [],
       held: [],
       due: [],

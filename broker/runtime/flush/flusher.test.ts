@@ -65,6 +65,7 @@ function createFixture(): FlusherFixture {
       overlays: [
         { conversation: CONVERSATION, target: 1, value, erased: false, changeSequence: 1 },
       ],
+      evictedThreads: [],
       erasures: [],
       held: [],
       due: [],

@@ -32,7 +32,8 @@ export async function* scanRanges(
 ): AsyncGenerator<KeyRange> {
   yield { ...journalRange(partition.shard), lt: accessRange(partition.shard).lt };
   yield dueRange(partition.shard);
-  for (const prefix of [PREFIX.account, PREFIX.change, PREFIX.erased, PREFIX.header])
+  const { account, change, erased, header, unreadThread } = PREFIX;
+  for (const prefix of [account, change, erased, header, unreadThread])
     yield* scanSlots(state, partition, (slot) => slotRange(prefix, slot));
   for (const prefix of [PREFIX.block, PREFIX.overlay])
     for await (const bucket of scanBuckets(state, prefix))

@@ -22,7 +22,8 @@ import {
   type StoredOverlay,
 } from './overlays.ts';
 import { SharedLookups } from './shared-lookups.ts';
-import { THREAD_INDEX_SEQUENCE } from '../../conversation/thread-index.ts';
+import { THREAD_INDEX_SEQUENCE, type FollowedThread } from '../../conversation/thread-index.ts';
+import { readEvictedThreads, type EvictedThreads, type ThreadFollower } from './evicted-threads.ts';
 import type { ArchiveReader } from '../archive/archive-reader.ts';
 import { isStub } from '../archive/segment.ts';
 
@@ -174,6 +175,10 @@ export class BlockReads {
     return stored.map(
       (bytes, i) => (newer[i] ?? (bytes && decodeStoredOverlay(bytes)))?.value ?? EMPTY,
     );
+  }
+
+  readEvictedThreads(follower: ThreadFollower, pending: EvictedThreads): Promise<FollowedThread[]> {
+    return readEvictedThreads(this.#options.state, pending, follower);
   }
 
   /** Returns at most `limit` stored changes after `above`, in order. */

@@ -39,6 +39,7 @@ import type { GroupCounts } from '../links/group-counts.ts';
 import type { BlockCache } from '../rows/block-cache.ts';
 import { findBucket } from '../rows/block-reads.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
+import type { EvictedThreads } from '../rows/evicted-threads.ts';
 import type { Overlays } from '../rows/overlays.ts';
 import { toRetentionEntry, type ExpiryIndex } from '../trims/expiry-index.ts';
 import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
@@ -53,6 +54,7 @@ interface ShardEffectsOptions {
   readonly journal: JournalBuilder;
   readonly access: AccessJournal;
   readonly overlays: Overlays;
+  readonly evictedThreads: EvictedThreads;
   readonly erasures: Erasures;
   readonly held: HeldRows;
   readonly due: ExpiryIndex;
@@ -325,6 +327,8 @@ export class ShardEffects {
     overlays.set({ ...shared, target: root, value: overlay, changeSequence });
     // Readers request the changes above some position, so they never see position 0.
     overlays.set({ ...shared, target: THREAD_INDEX_SEQUENCE, value: index, changeSequence: 0 });
+    for (const entry of thread.evicted)
+      this.#options.evictedThreads.set({ ...entry, conversation });
   }
 
   #applyTrim(applied: ApplyResult, view: ConversationView): void {
@@ -332,6 +336,7 @@ export class ShardEffects {
     if (trimmed === undefined) return;
     const { from, through } = trimmed;
     this.#options.overlays.drop(conversation, from, through);
+    this.#options.evictedThreads.drop(conversation, through);
     this.#options.trimmed.push({ conversation, from, through });
     for (let sequence = from; sequence <= through; sequence++) this.#erase(applied, sequence, view);
   }

@@ -38,6 +38,7 @@ import type { StampClock } from '../log/stamp-clock.ts';
 import type { BlockCache } from '../rows/block-cache.ts';
 import type { BlockReads } from '../rows/block-reads.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
+import { EvictedThreads } from '../rows/evicted-threads.ts';
 import { Overlays } from '../rows/overlays.ts';
 import { ExpiryIndex } from '../trims/expiry-index.ts';
 import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
@@ -98,6 +99,7 @@ export class ShardUnit implements FlushableShard {
   readonly heads: Heads;
   readonly access: AccessJournal;
   readonly overlays: Overlays = new Overlays();
+  readonly evictedThreads: EvictedThreads = new EvictedThreads();
   readonly erasures: Erasures = new Erasures();
   readonly held: HeldRows = new HeldRows();
   readonly due: ExpiryIndex;
@@ -153,6 +155,7 @@ export class ShardUnit implements FlushableShard {
       access: this.access,
       history: this.#history,
       overlays: this.overlays,
+      evictedThreads: this.evictedThreads,
       erasures: this.erasures,
       held: this.held,
       due: this.due,
@@ -277,6 +280,7 @@ export class ShardUnit implements FlushableShard {
       units: machine.takeDirty(),
       pages: accounts.takeDirty(),
       overlays: this.overlays.cut(),
+      evictedThreads: this.evictedThreads.cut(),
       erasures: this.erasures.cut(),
       held: this.held.cut(),
       due: this.due.cut(),
@@ -293,6 +297,7 @@ export class ShardUnit implements FlushableShard {
     this.machine.onFlushed();
     this.accounts.onFlushed();
     this.overlays.onFlushed();
+    this.evictedThreads.onFlushed();
     this.erasures.onFlushed();
     this.held.onFlushed();
     this.due.onFlushed();

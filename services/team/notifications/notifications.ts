@@ -156,12 +156,13 @@ export class Notifications implements WorkspaceService {
     }
     this.#scans.set(userId, running + 1);
     try {
-      const { keywords } = await this.#readSettings(userId);
+      const { keywords, activityReadTimeMs: seenMs } = await this.#readSettings(userId);
       const nowMs = REAL_CLOCK.nowMs();
       const { items, ...flags } = await collectActivity(this.#deps.broker, {
         ...request,
         user,
         keywords,
+        seenMs,
         nowMs,
       });
       return { items: await this.#dropBlocked(userId, items), ...flags };

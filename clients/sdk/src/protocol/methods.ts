@@ -644,6 +644,7 @@ type UpdateThreadRequestInput = {
 type ListThreadsRequestInput = {
   readonly pageSize?: number | undefined;
   readonly pageToken?: string | undefined;
+  readonly unreadOnly?: boolean | undefined;
 };
 
 type PutUserDataRequestInput = {

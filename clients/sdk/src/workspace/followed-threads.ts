@@ -4,25 +4,25 @@ import { getEngine } from '../client.ts';
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
 import { getReason } from '../protocol/errors.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
-import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
+import {
+  countUnread,
+  type FollowedThread,
+  OlderUnreadThreads,
+  toFollowedThreads,
+} from './older-unread-threads.ts';
+import { getThreadKey, getThreadMarkers, type ThreadMarker } from './thread-markers.ts';
 import { markThreadRead } from './threads.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
 import { callMethod } from '../protocol/server-calls.ts';
 import type { ListThreadsResponse } from '../protocol/methods.ts';
 
-/** Pass `root` or `lastReply` to `conversation.quote` to get its text, also in an encrypted conversation. */
-export interface FollowedThread {
-  readonly conversationId: ConversationId;
-  readonly root: Sequence;
-  readonly lastReply: Sequence | undefined;
-  readonly summary: ThreadSummary;
-}
+export type { FollowedThread };
 
 interface FollowedState {
-  /** Most recently active first. Absent until the first response. */
+  /** Most recently active first. Up to 100 older unread threads follow the loaded pages. Absent until the first response. */
   readonly threads?: readonly FollowedThread[];
   /** The number of followed threads with unread replies, including threads that are not loaded. */
   readonly unreadThreads: number;
@@ -39,6 +39,15 @@ const lists = new WeakMap<Client, FollowedList>();
 
 /** Returns the same store on every call for a client. */
 export function followedThreads(client: Client): FollowedThreads {
+  return getList(client);
+}
+
+/** From now on, the list includes every unread thread. */
+export function includeAllUnreadThreads(client: Client): void {
+  getList(client).includeAllUnread();
+}
+
+function getList(client: Client): FollowedList {
   const list = lists.get(client) ?? new FollowedList(client);
   lists.set(client, list);
   return list;
@@ -56,6 +65,14 @@ class FollowedList implements FollowedThreads {
   readonly #visibility = new Map<ConversationId, Visibility>();
   /** A user who rejoins one of these conversations still follows its threads. */
   readonly #left = new Set<ConversationId>();
+  readonly #older: OlderUnreadThreads;
+  /** The markers that this device has queued, by thread, until a load reflects them. */
+  readonly #read = new Map<string, Sequence>();
+  /** The older threads that an earlier load has compared with the cache. */
+  readonly #checked = new WeakSet<FollowedThread>();
+  /** The server's state, without this device's markers and unread marks. */
+  #loaded: Required<Omit<FollowedState, 'failed'>> | undefined;
+  #publishing: Promise<void> | undefined;
   #stops: (() => void)[] = [];
   #pageCount = 1;
   #isLive = false;
@@ -66,6 +83,7 @@ class FollowedList implements FollowedThreads {
 
   constructor(client: Client) {
     this.#client = client;
+    this.#older = new OlderUnreadThreads(client);
   }
 
   get(): FollowedState {
@@ -85,13 +103,35 @@ class FollowedList implements FollowedThreads {
     void this.#refresh();
   }
 
+  includeAllUnread(): void {
+    if (this.#older.wantsAll) return;
+    this.#older.wantsAll = true;
+    if (this.#isLive) this.#reloadAll();
+  }
+
+  #reloadAll(): void {
+    this.#older.invalidate();
+    void this.#refresh();
+  }
+
   #watch(by: 1 | -1): void {
     for (const stop of this.#stops.splice(0)) stop();
     this.#isLive = false;
     this.#mayHaveChanged = true;
     if (by < 0) return;
     const client = this.#client;
-    const refresh = (): void => void this.#refresh();
+    const markers = getThreadMarkers(getEngine(client));
+    // Marking hundreds of threads as read loads the list once, and not after each of them.
+    let isDeferred = false;
+    const listener = {
+      onMarker: this.#onMarker.bind(this),
+      onIdle: (): void => {
+        if (isDeferred) void this.#refresh();
+        isDeferred = false;
+      },
+    };
+    markers.listeners.add(listener);
+    for (const [key, { readThrough }] of markers.pending) this.#read.set(key, readThrough);
     const onConnection = (): void => {
       const wasLive = this.#isLive;
       const { phase, unavailable, passive } = client.connection.get();
@@ -99,14 +139,21 @@ class FollowedList implements FollowedThreads {
       // Only a tab that syncs every conversation itself is certain to see each change.
       this.#mayHaveChanged ||=
         Boolean(unavailable ?? passive) || getEngine(client).tabs?.isFollowing === true;
-      if (!wasLive && (this.#mayHaveChanged || this.#isStale || this.get().failed)) refresh();
+      if (!wasLive && (this.#mayHaveChanged || this.#isStale || this.get().failed))
+        this.#reloadAll();
     };
     this.#stops = [
       client.connection.subscribe(onConnection),
-      client.on('thread', refresh),
+      () => markers.listeners.delete(listener),
+      client.on('thread', (thread) => {
+        const key = getThreadKey(thread);
+        this.#older.invalidate(key);
+        if (markers.isSending(key)) isDeferred = true;
+        else void this.#refresh();
+      }),
       client.on('removed', ({ conversationId }) => {
         this.#left.add(conversationId);
-        refresh();
+        this.#reloadAll();
       }),
       client.on('changed', ({ conversationId }) => {
         this.#mayHaveChanged = true;
@@ -122,14 +169,14 @@ class FollowedList implements FollowedThreads {
   #refreshIfVisibilityChanged(id: ConversationId): void {
     if (this.#left.has(id) && this.#client.conversation(id).info.get().role !== undefined) {
       this.#left.delete(id);
-      return void this.#refresh();
+      return this.#reloadAll();
     }
     const { threads = [], hasMore } = this.get();
     if (!hasMore && !threads.some(({ conversationId }) => conversationId === id)) return;
     const visibility = getVisibility(this.#client.conversation(id));
     if (isShallowEqual(visibility, this.#visibility.get(id) ?? ALL_VISIBLE)) return;
     this.#visibility.set(id, visibility);
-    void this.#refresh();
+    this.#reloadAll();
   }
 
   /** Changes that arrive during a request cause only one further request. */
@@ -140,45 +187,65 @@ class FollowedList implements FollowedThreads {
     while (this.#isStale && this.#isLive) {
       this.#isStale = false;
       this.#mayHaveChanged = false;
-      this.#state.set(
-        await this.#fetch().catch((error: unknown) => ({
-          ...this.get(),
-          failed: getReason(error),
-        })),
+      await this.#fetch().catch((error: unknown) =>
+        this.#state.set({ ...this.get(), failed: getReason(error) }),
       );
     }
     this.#isLoading = false;
   }
 
-  async #fetch(): Promise<FollowedState> {
-    const threads = new Map<string, FollowedThread>();
+  async #fetch(): Promise<void> {
+    const { pending } = getThreadMarkers(getEngine(this.#client));
+    const settled = [...this.#read].filter(([key]) => !pending.has(key));
+    const pages = new Map<string, FollowedThread>();
     let page: ListThreadsResponse = { threads: [] };
+    this.#older.dropChanged();
     for (let i = 0; i === 0 || (i < this.#pageCount && page.nextPageToken); i++) {
       page = await callMethod(this.#client, 'Threads.List', {
         pageToken: page.nextPageToken ?? '',
       });
       this.#mayHaveChanged ||= page.reloadAfterReconnect === true;
-      for (const {
-        conversationId,
-        root: { sequence: root, thread = {} },
-        lastReply,
-      } of page.threads)
-        threads.set(`${conversationId}/${root}`, {
-          conversationId,
-          root,
-          lastReply: lastReply?.sequence,
-          summary: thread,
-        });
+      for (const thread of toFollowedThreads(page)) pages.set(getThreadKey(thread), thread);
     }
-    const listed = [...threads.values()];
-    await Promise.all(listed.map((thread) => this.#updateCachedRoot(thread)));
-    for (const thread of listed) void this.#markReadIfLost(thread, true);
-    const marked = listed.map((thread) => this.#withMark(thread));
-    return {
-      threads: marked,
-      unreadThreads: (page.unreadThreads ?? 0) + countUnread(marked) - countUnread(listed),
-      hasMore: Boolean(page.nextPageToken),
-    };
+    const failure = await this.#older.load([...pages.values()], page).then(
+      () => ({}),
+      (error: unknown) => ({ failed: getReason(error) }),
+    );
+    const threads = this.#older.list([...pages.values()]);
+    const fresh = threads.filter((thread) => !this.#checked.has(thread));
+    await Promise.all(fresh.map((thread) => this.#updateCachedRoot(thread)));
+    for (const thread of fresh) void this.#markReadIfLost(thread, true);
+    if (!this.#isStale) for (const thread of fresh) this.#checked.add(thread);
+    for (const [key, marker] of settled) if (this.#read.get(key) === marker) this.#read.delete(key);
+    const { unreadThreads = 0, nextPageToken } = page;
+    this.#loaded = { threads, unreadThreads, hasMore: Boolean(nextPageToken) };
+    this.#publish(failure);
+  }
+
+  #publish(failure: Pick<FollowedState, 'failed'>): void {
+    if (this.#loaded === undefined) return;
+    const { threads: listed, unreadThreads, hasMore } = this.#loaded;
+    const threads = listed.map((thread) => this.#withMark(this.#withMarker(thread)));
+    const count = unreadThreads + countUnread(threads) - countUnread(listed);
+    this.#state.set({ threads, unreadThreads: count, hasMore, ...failure });
+  }
+
+  #onMarker(marker: ThreadMarker, change: 'queued' | 'rejected'): void {
+    const key = getThreadKey(marker);
+    if (change === 'queued') this.#read.set(key, marker.readThrough);
+    else this.#read.delete(key);
+    // Marking a conversation's threads queues hundreds of markers at once.
+    this.#publishing ??= Promise.resolve().then(() => {
+      this.#publishing = undefined;
+      const { failed } = this.get();
+      this.#publish(failed === undefined ? {} : { failed });
+    });
+  }
+
+  #withMarker(thread: FollowedThread): FollowedThread {
+    const { unreadCount, lastSequence = Infinity } = thread.summary;
+    if (!unreadCount || (this.#read.get(getThreadKey(thread)) ?? 0) < lastSequence) return thread;
+    return { ...thread, summary: { ...thread.summary, readThrough: lastSequence, unreadCount: 0 } };
   }
 
   /**
@@ -232,8 +299,4 @@ class FollowedList implements FollowedThreads {
       frame: { receipts: { conversationId, thread: { root, thread } } },
     });
   }
-}
-
-function countUnread(threads: readonly FollowedThread[]): number {
-  return threads.filter(({ summary }) => summary.unreadCount).length;
 }

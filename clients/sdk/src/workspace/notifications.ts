@@ -15,6 +15,10 @@ import {
   resolveNotifyLevel,
   shouldNotify,
 } from '../../../../core/portable/messages/notification-rules.ts';
+import {
+  ACTIVITY_ITEMS_MAX,
+  selectActivity,
+} from '../../../../core/portable/messages/activity-selection.ts';
 import { isQuietTime } from '../../../../core/portable/messages/quiet-time.ts';
 import { callSafely, Cell, type Store } from '../store.ts';
 import { type ActivityItem, ActivityLoader, getActivityKey } from './activity-loader.ts';
@@ -35,7 +39,7 @@ export interface ActivityEntry extends ActivityItem {
 export interface Activity {
   /** After a failure, loading is retried automatically. */
   readonly state: 'loading' | 'ready' | 'failed';
-  /** At most 200, newest first. */
+  /** At most 200, newest first. A full list keeps unread mentions and threads before other items. */
   readonly items: readonly ActivityEntry[];
 }
 
@@ -80,7 +84,6 @@ export interface NotificationsOptions {
   readonly host?: HostPort;
 }
 
-const ITEMS_MAX = 200;
 const LIVE_KEYS_MAX = 1_000;
 
 export function openNotifications(
@@ -110,6 +113,7 @@ class LiveNotifications implements Notifications {
   readonly #alertedKeys = new Set<string>();
   #stops: (() => void)[] = [];
   #loadedFor: string | undefined;
+  #wasFull = false;
 
   constructor(client: Client, options: NotificationsOptions) {
     this.#client = client;
@@ -233,26 +237,32 @@ class LiveNotifications implements Notifications {
   #publish(): void {
     this.#reloadIfOutdated();
     const { activityReadTimeMs } = this.#getSettings();
-    const items = this.#loader
+    const visible = this.#loader
       .getItems()
       .filter(({ conversationId, sequence, userId }) => {
         const { role, onServer, first } = this.#getInfo(conversationId);
         return onServer && role !== undefined && sequence >= first && !this.#isBlocked(userId);
       })
-      .sort((a, b) => b.timeMs - a.timeMs)
-      .slice(0, ITEMS_MAX)
-      .map((item) => {
-        const key = getActivityKey(item);
-        const isAddressed = item.kind !== 'here' || this.#liveKeys.has(key);
-        return {
-          ...item,
-          key,
-          isUnread: isAddressed && item.timeMs > activityReadTimeMs && !this.#isMessageRead(item),
-        };
-      });
+      .map((item) => ({ ...item, item, messageRead: this.#isMessageRead(item) }));
+    const selected = selectActivity(visible, activityReadTimeMs);
+    const items = selected.map(({ item, messageRead }) => {
+      const key = getActivityKey(item);
+      const isAddressed = item.kind !== 'here' || this.#liveKeys.has(key);
+      const isUnread = isAddressed && item.timeMs > activityReadTimeMs && !messageRead;
+      return { ...item, key, isUnread };
+    });
+    this.#refillIfRead(selected.filter(({ messageRead }) => !messageRead).length);
     this.activity.set({ state: this.#loader.state, items });
     this.count.set(this.#countUnread(items, 'all'));
     this.addressedCount.set(this.#countUnread(items, 'mentions'));
+  }
+
+  /** A list that is full of unread messages may omit older ones, which take the place of those that are read. */
+  #refillIfRead(unread: number): void {
+    if (unread >= ACTIVITY_ITEMS_MAX * 0.75) this.#wasFull = true;
+    if (!this.#wasFull || unread >= ACTIVITY_ITEMS_MAX / 2) return;
+    this.#wasFull = false;
+    this.#loader.reload();
   }
 
   #countUnread(items: readonly ActivityEntry[], groupLevel: NotifyLevel): number {

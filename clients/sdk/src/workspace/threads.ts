@@ -1,10 +1,12 @@
 /** Opens a thread as a `Conversation`, so that code written for conversations also works in threads. */
 import type { Conversation, Info } from '../conversation-interface.ts';
+import type { Engine } from '../engine.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, Derived, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
 import { withUnreadMark } from '../views/marked-unread.ts';
+import { getThreadMarkers } from './thread-markers.ts';
 import { ThreadTimeline } from './thread-timeline.ts';
 
 /**
@@ -40,7 +42,7 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
       if (parent.context.mayWrite()) parent.context.markedUnread.clear(parent.id, root);
       state.markRead(sequence);
     },
-    setFollowing: (following) => state.update({ following }),
+    setFollowing: (following) => state.setFollowing(following),
     edit: (key, content) => parent.edit(key, content, draft),
     send: (content, options) => {
       const reply = {
@@ -148,24 +150,25 @@ class ThreadState {
     this.reportRead();
   }
 
-  /** Only followers have a read marker. A failed report is repeated with the next marker or connection. */
+  /** Only followers have a read marker. Checking an encrypted marker needs a connection, so that marker waits for one. */
   reportRead(): void {
     const { following, readThrough = 0 } = this.summary.get();
-    if (!following || this.#isHeld || !this.#parent.context.isReady()) return;
+    const { context, id, info } = this.#parent;
+    if (!following || this.#isHeld || (info.get().encrypted && !context.isReady())) return;
     const after = Math.max(this.#root, this.#reported, readThrough);
     const through = this.#read;
     if (through <= after) return;
-    const { context, id } = this.#parent;
     context.checkRead(id, { root: this.#root, after, through }, (checked) => {
       if (checked <= this.#reported) return;
       this.#reported = checked;
-      this.update({ readThrough: checked }).catch(() => (this.#reported = 0));
+      const marker = { conversationId: id, root: this.#root, readThrough: checked };
+      getThreadMarkers(context as Engine).add(marker, () => (this.#reported = 0));
     });
   }
 
   /** The server pushes the new summary to all of the user's devices, including this one. */
-  async update(change: Pick<ThreadSummary, 'following' | 'readThrough'>): Promise<void> {
+  async setFollowing(following: boolean): Promise<void> {
     const { context, id: conversationId } = this.#parent;
-    await context.callWhenReady('Threads.Update', { conversationId, root: this.#root, ...change });
+    await context.callWhenReady('Threads.Update', { conversationId, root: this.#root, following });
   }
 }

@@ -5,8 +5,13 @@ import { getEngine } from '../client.ts';
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
 import { ClientError, isPermanentError } from '../protocol/errors.ts';
 import { Cell, type Store } from '../store.ts';
-import { type FollowedThread, followedThreads } from './followed-threads.ts';
+import {
+  type FollowedThread,
+  followedThreads,
+  includeAllUnreadThreads,
+} from './followed-threads.ts';
 import { type ActivityEntry, type Notifications, openNotifications } from './notifications.ts';
+import { getThreadKey } from './thread-markers.ts';
 import { markThreadRead } from './threads.ts';
 
 export interface UnreadReplies {
@@ -25,8 +30,6 @@ export interface UnreadReplies {
 
 type RepliesList = readonly UnreadReplies[];
 
-/** Bounds the search for old unread threads to the 150 most recently active threads. */
-const EXTRA_PAGES_MAX = 4;
 const RETRY_MS = 15_000;
 
 const stores = new WeakMap<Client, Store<RepliesList>>();
@@ -48,16 +51,20 @@ export function countBadge(client: Client): number {
     );
 }
 
-/** Has no effect while the client is offline. */
+/** The markers are stored until the server has them. In an encrypted conversation, this has no effect while the client is offline. */
 export function markRepliesRead(client: Client, id: ConversationId): void {
-  for (const { conversationId, root, summary } of followedThreads(client).get().threads ?? [])
-    if (conversationId === id) markThreadRead(client.conversation(id), root, summary);
+  for (const { conversationId, root, summary } of followedThreads(client).get().threads ?? []) {
+    if (conversationId !== id || !summary.unreadCount) continue;
+    const engine = getEngine(client);
+    if (engine.mayWrite()) engine.markedUnread.clear(id, root);
+    markThreadRead(client.conversation(id), root, summary);
+  }
 }
 
 function createStore(client: Client): Store<RepliesList> {
   const followed = followedThreads(client);
+  includeAllUnreadThreads(client);
   let stops: (() => void)[] = [];
-  let extraPages = 0;
   let cancelRetry: (() => void) | undefined;
   const cell = new Cell<RepliesList>(
     [],
@@ -74,7 +81,6 @@ function createStore(client: Client): Store<RepliesList> {
     return [
       followed.subscribe(() => {
         refresh();
-        loadOlderUnread();
         scheduleRetry();
       }),
       notifications.activity.subscribe(refresh),
@@ -83,13 +89,6 @@ function createStore(client: Client): Store<RepliesList> {
       () => notifications.close(),
       () => cancelRetry?.(),
     ];
-  }
-  function loadOlderUnread(): void {
-    const { threads = [], unreadThreads, hasMore, failed } = followed.get();
-    const loaded = threads.filter(({ summary }) => summary.unreadCount).length;
-    if (!hasMore || failed || loaded >= unreadThreads || extraPages >= EXTRA_PAGES_MAX) return;
-    extraPages += 1;
-    followed.more();
   }
   /** A conversation list shows no error for these counts, so the user would not know to retry. */
   function scheduleRetry(): void {
@@ -107,8 +106,14 @@ type ThreadCounts = Omit<UnreadReplies, 'notifies'>;
 function listReplies(client: Client, { activity, settings }: Notifications): RepliesList {
   const { items } = activity.get();
   const getInfo = (id: ConversationId) => client.conversation(id).info.get();
+  const byThread = new Map<string, ActivityEntry[]>();
+  for (const item of items) {
+    const key = getThreadKey({ ...item, root: item.threadRoot || (item.broadcastRoot ?? 0) });
+    byThread.set(key, [...(byThread.get(key) ?? []), item]);
+  }
+  const { threads = [] } = followedThreads(client).get();
   const found = [
-    ...(followedThreads(client).get().threads ?? []).flatMap((each) => countThread(each, items)),
+    ...threads.flatMap((each) => countThread(each, byThread.get(getThreadKey(each)) ?? [])),
     ...items.flatMap(({ kind, conversationId, sequence, timeMs, threadRoot = 0 }) => {
       if (kind !== 'mention' || threadRoot === 0) return [];
       // The user cannot follow a thread that starts before their history.
@@ -136,16 +141,14 @@ function listReplies(client: Client, { activity, settings }: Notifications): Rep
   }));
 }
 
-/** The thread's count is exact. Activity, which covers only recent replies, shows which of them are mentions or broadcasts. */
+/** The thread's count is exact. Activity, which is limited to 200 items, shows which of them are mentions or broadcasts. */
 function countThread(
   { conversationId, root, lastReply = root, summary }: FollowedThread,
   items: readonly ActivityEntry[],
 ): ThreadCounts | [] {
   const { unreadCount = 0, readThrough = 0, lastTimeMs: timeMs = 0 } = summary;
   if (unreadCount === 0) return [];
-  const unread = items.filter(
-    (item) => item.conversationId === conversationId && item.sequence > readThrough,
-  );
+  const unread = items.filter((item) => item.sequence > readThrough);
   const count = unreadCount - unread.filter((item) => item.broadcastRoot === root).length;
   const mentions = unread.filter((item) => item.threadRoot === root && item.kind === 'mention');
   return count > 0

@@ -26,6 +26,8 @@ export function ThreadsView(): ReactNode {
   const [count, setCount] = useState(hasCards ? CARDS_AT_ONCE : Infinity);
   const [replyingIn, setReplyingIn] = useState<string>();
   const hasHidden = count < (threads?.length ?? 0);
+  // Newer threads must not hide the unread ones that the badge counts.
+  const unread = new Set(threads?.filter(({ summary }) => summary.unreadCount).slice(0, count));
   const showMore = (): void => {
     setCount(count + CARDS_AT_ONCE);
     if (!hasHidden || failed) list.more();
@@ -35,7 +37,7 @@ export function ThreadsView(): ReactNode {
       <ul>
         {threads?.map((thread, i) => {
           const key = `${thread.conversationId}/${thread.root}`;
-          if (i >= count && key !== replyingIn) return null;
+          if (i >= count && key !== replyingIn && !unread.has(thread)) return null;
           return (
             <li key={key}>
               {hasCards ? (

@@ -276,7 +276,7 @@ export type ListActivityResponse = Message<"parley.client.v1.ListActivityRespons
 
   /**
    * True if older items may be missing. The list has up to 200 items from the newest 1,000 rows or 1 MiB of 50
-   * conversations. Set `conversationId` to list one conversation.
+   * conversations, and from older unread messages. Set `conversationId` to list one conversation.
    *
    * @generated from field: bool truncated = 3;
    */
@@ -390,7 +390,8 @@ export const NotificationsService: GenService<{
   /**
    * Lists up to 200 mentions, keyword matches, replies in threads that you follow and reactions to your messages,
    * newest first. It covers the last 14 days, within the newest 1,000 rows of your 50 most recently active
-   * conversations. For end-to-end encrypted messages, it lists only thread replies.
+   * conversations, and unread mentions and replies of any age, which a full list keeps first. For end-to-end encrypted
+   * messages, it lists only thread replies and the mentions that their senders list.
    *
    * Errors: `RATE_LIMITED` (more than 8 concurrent calls).
    *
