@@ -86,5 +86,6 @@ export { waitUntilSaved } from './local/unsent-content.ts';
 export { type ParsedInvitation, parseInvitation } from './protocol/invitation.ts';
 export { type InvitationParts, readInvitationUrl } from './protocol/invitation-url.ts';
 export { watchTopic } from './workspace/account-summary.ts';
+export * from './workspace/mark-all-read.ts';
 export * from './workspace/unread-replies.ts';
 export { toQuote } from './views/timeline-rows.ts';

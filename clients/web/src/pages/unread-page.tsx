@@ -1,5 +1,6 @@
 /** All unread messages, grouped by conversation. Viewing them here does not mark them as read, but replying does. */
-import { unreadConversations } from '@parley/sdk';
+import { type Store, unreadConversations } from '@parley/sdk';
+import { markAllRead, type MarkAllState } from '@parley/sdk/internal';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/ui/icons.tsx';
@@ -21,25 +22,30 @@ export function UnreadPage(): ReactNode {
   const listed = useStableOrder(unread, replyingIn);
   const isLive = useConnection().phase === 'live';
   const [count, setCount] = useState(SHOWN_AT_ONCE);
+  const [marking, setMarking] = useState<Store<MarkAllState>>();
+  const progress = useStore(marking) ?? 'done';
+  const emptyText = {
+    sending: strings.unreadPage.marking,
+    queued: strings.unreadPage.markingQueued,
+    done: isLive ? strings.emptyLists.unread : strings.unreadPage.offline,
+  }[progress];
   const box = useRef<HTMLDivElement>(null);
   useRetainFocus(box);
   const markAll = (): void => {
-    for (const id of unread) markAsRead(client.conversation(id));
+    if (unread.length > 0) setMarking(markAllRead(client, unread));
     setReplyingIn(undefined);
   };
   return (
     <div className="unread-page" ref={box} tabIndex={-1}>
       {listed.length === 0 ? (
         <div className="beginning" role="status">
-          <Icon name="check" size={32} />
-          <h2>{isLive ? strings.emptyLists.unread : strings.unreadPage.offline}</h2>
+          <Icon name={progress === 'done' ? 'check' : 'clock'} size={32} />
+          <h2>{emptyText}</h2>
         </div>
       ) : (
         <div className="page-bar">
           <p className="grow muted">
-            {unread.length > 0
-              ? strings.unreadPage.conversations(unread.length)
-              : strings.emptyLists.unread}
+            {unread.length > 0 ? strings.unreadPage.conversations(unread.length) : emptyText}
           </p>
           <button type="button" className="button small" onClick={markAll}>
             {unread.length > 0 ? strings.unreadPage.markAll : strings.done}
