@@ -13,7 +13,7 @@ import {
   applyAccountRevocations,
   type Outcomes,
 } from '../../revocations/accounts/account-revocations.ts';
-import type { RevocationLog } from '../../revocations/contract.ts';
+import type { Revocation, RevocationLog } from '../../revocations/contract.ts';
 import { readTableCopy } from '../../revocations/table-copy.ts';
 import type { BackupNode } from '../backup-node.ts';
 import { createDurableTables, withDatabase } from '../create/stored-accounts.ts';
@@ -40,6 +40,9 @@ export interface RecoveredRevocations extends RevocationReport {
 interface DatabaseState {
   /** The time of the database's newest known change. */
   readonly copyMs: number;
+  /** The database has every change before this time, but may have pruned its entry. */
+  readonly startMs: number;
+  readonly entries: readonly Revocation[];
 }
 
 /** A database from a version without the log can be arbitrarily old. */
@@ -57,21 +60,24 @@ export async function prepareRecovery(
   const state = await readDatabaseState(node).catch((error: unknown) => {
     unavailable.push(`the database could not be read (${toErrorMessage(error)})`);
   });
-  const copyMs = state?.copyMs ?? UNKNOWN_TIME_MS;
+  const { copyMs = UNKNOWN_TIME_MS, startMs = UNKNOWN_TIME_MS } = state ?? {};
   const withOwnDatabase = <T>(work: (database?: Database) => Promise<T>): Promise<T> =>
     state ? withDatabase(node, work) : work();
   const log = await withOwnDatabase((database) =>
     readAvailableLog(options, { database, sinceMs: copyMs }, unavailable),
   );
   const times = { startMs: copyMs, endMs: copyMs, accountsEndMs: copyMs };
-  const replay = new RevocationReplay(options, log, times);
+  const contains = state && createContainsCheck(state, options);
+  const replay = new RevocationReplay(options, log, { ...times, ...(contains && { contains }) });
   const applyToAccounts = async (session: DatabaseSession): Promise<Outcomes> => {
-    const step = replay.planAccounts(copyMs);
+    // A server that started on the copy has added newer entries, so the database can lack older ones.
+    const step = replay.planAccounts(startMs);
+    const entries = step.apply.filter(({ timeMs }) => timeMs >= startMs);
     // The database lacks every undone entry, so leaving it out is enough.
-    const outcomes = await applyAccountRevocations(session, step.apply, step.isLogComplete);
+    const outcomes = await applyAccountRevocations(session, entries, step.isLogComplete);
     await step.save(session);
     if (step.isLogComplete && log.completeUntilMs > copyMs) await session.run(KEEP_SESSIONS);
-    return outcomes;
+    return new Map([...outcomes, ...step.undo.map(({ id }) => [id, 'applied'] as const)]);
   };
   return () =>
     withOwnDatabase(async (database) => {
@@ -81,9 +87,19 @@ export async function prepareRecovery(
         outcomes = await runTransaction(database, applyToAccounts, { silenceMsMax: NO_TIMEOUT });
       }
       // The shards can be older than the database, and an idle shard does not show by how much.
-      await replay.applyToConversations(database, 0);
+      await replay.applyToConversations(database);
       return { ...replay.buildReport(outcomes), unavailable };
     });
+}
+
+/** The database lacks the effect of an entry that it marks as undone, so the operator can name that entry again. */
+function createContainsCheck(
+  { startMs, entries }: DatabaseState,
+  { undo = [] }: UndoOptions,
+): (entry: Revocation) => boolean {
+  const kept = entries.filter(({ id, isUndone }) => !isUndone || !undo.includes(id));
+  const ids = new Set(kept.map(({ id }) => id));
+  return ({ id, timeMs }) => timeMs < startMs || ids.has(id);
 }
 
 /** Returns undefined if the node has no database, or an empty one. */
@@ -92,9 +108,11 @@ async function readDatabaseState(node: BackupNode): Promise<DatabaseState | unde
   return withDatabase(node, async (database) => {
     await assertOwnDatabase(database, hex(readIdentity(node).clusterId));
     if (!(await hasAccounts(database))) return undefined;
-    const { entries = [], completeUntilMs = 0 } = (await database.session(readTableCopy)) ?? {};
+    const table = await database.session(readTableCopy);
+    const { entries = [], startMs = UNKNOWN_TIME_MS, completeUntilMs = 0 } = table ?? {};
     const sinceMs = Math.max(completeUntilMs, UNKNOWN_TIME_MS);
-    return { copyMs: entries.reduce((last, { timeMs }) => Math.max(last, timeMs), sinceMs) };
+    const copyMs = entries.reduce((last, { timeMs }) => Math.max(last, timeMs), sinceMs);
+    return { copyMs, startMs: Math.min(startMs + 1, copyMs), entries };
   });
 }
 

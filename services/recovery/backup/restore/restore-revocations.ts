@@ -88,11 +88,14 @@ export class RevocationReplay {
     };
   }
 
-  /** The node must have begun its new epoch. `sinceMs` is a time up to which its shards have every change. */
-  async applyToConversations(database: Database | undefined, sinceMs: number): Promise<void> {
+  /** The node must have begun its new epoch. `sinceMs` is a time up to which its shards have every change, if that is known. */
+  async applyToConversations(database: Database | undefined, sinceMs?: number): Promise<void> {
     const { node, log } = this.#options;
-    const entries = listToApply(this.#choice.entries, 'conversations', sinceMs);
-    this.#conversations = await applyConversationRevocations({ node, database, entries, log });
+    const entries = listToApply(this.#choice.entries, 'conversations', sinceMs ?? 0);
+    this.#conversations = await applyConversationRevocations({
+      ...{ node, database, entries, log },
+      omitsRecorded: sinceMs === undefined,
+    });
   }
 
   buildReport(accounts: Outcomes): RevocationReport {

@@ -20,6 +20,8 @@ export interface RestoredTimes {
   readonly endMs: number;
   /** The accounts in the backups up to the restore point have no change after this time. */
   readonly accountsEndMs: number;
+  /** Replaces `startMs` and `endMs` if the data shows exactly which entries it has. */
+  readonly contains?: (entry: Revocation) => boolean;
 }
 
 export interface RevocationRules {
@@ -51,7 +53,7 @@ export function chooseRevocations(
 ): RevocationChoice {
   const { undoAfterMs = Infinity, ignoreLater = false } = options;
   const named = findNamedEntries(entries, options, rules);
-  const isContained = ({ timeMs }: Revocation): boolean => timeMs <= times.endMs;
+  const isContained = times.contains ?? (({ timeMs }: Revocation) => timeMs <= times.endMs);
   const isUndoable = (entry: Revocation): boolean => {
     const { endsAccess, canUndo } = rules.describe(entry);
     return endsAccess && canUndo;
@@ -61,7 +63,7 @@ export function chooseRevocations(
     entries.find(
       (entry) =>
         entry.timeMs > undoAfterMs &&
-        entry.timeMs <= times.startMs &&
+        (times.contains?.(entry) ?? entry.timeMs <= times.startMs) &&
         !entry.isUndone &&
         isUndoable(entry),
     );

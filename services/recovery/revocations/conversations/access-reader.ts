@@ -25,7 +25,7 @@ type Position = Pick<ShardPosition, 'shard' | 'epoch' | 'position'>;
 export const NOW: number = Number.MAX_SAFE_INTEGER;
 
 export function readAccess(
-  { broker }: AccessReaderOptions,
+  { broker }: Pick<AccessReaderOptions, 'broker'>,
   { shard, epoch, position: after }: Position,
 ): Promise<Plain<AccessAnswer>> {
   return broker.query('Link.Access', getSettingsKey(shard), { shard, after, epoch });
@@ -52,18 +52,28 @@ export async function appendRecords(
   );
 }
 
+/** Yields everything after the position, page by page. */
+export async function* readRecords(
+  options: Pick<AccessReaderOptions, 'broker'>,
+  from: Position,
+): AsyncGenerator<AccessRecord[]> {
+  for (let position = from, hasMore = true; hasMore;) {
+    const page = await readAccess(options, position);
+    yield decodeRecords(page);
+    position = { shard: from.shard, epoch: page.epoch, position: page.through };
+    ({ hasMore } = page);
+  }
+}
+
 /** Copies everything after the position. */
 export async function copyRest(
   options: AccessReaderOptions,
   from: Position,
   signal?: AbortSignal,
 ): Promise<void> {
-  for (let position = from, hasMore = true; hasMore;) {
+  for await (const records of readRecords(options, from)) {
+    await appendRecords(options.database, records);
     signal?.throwIfAborted();
-    const page = await readAccess(options, position);
-    await appendRecords(options.database, decodeRecords(page));
-    position = { shard: from.shard, epoch: page.epoch, position: page.through };
-    ({ hasMore } = page);
   }
 }
 

@@ -21,6 +21,7 @@ import { deleteMessagesOf } from '../../../accounts/privacy/personal-chats.ts';
 import { finishDeletedItems } from '../../../team/scheduling/restore.ts';
 import type { Revocation } from '../contract.ts';
 import { toConversationEntry } from './conversation-entries.ts';
+import { omitRecordedEntries } from './recorded-entries.ts';
 import { createReplayResult, replayEntries, type ReplayResult } from './replay-entries.ts';
 
 /** A store that serves no clients, contacts no peer and deletes nothing by itself. */
@@ -40,6 +41,8 @@ interface ConversationRevocationOptions {
   readonly database: Database | undefined;
   /** Oldest first. Entries of other sources are ignored. */
   readonly entries: readonly Revocation[];
+  /** True if the age of the store is unknown, so that it may already have most of the entries. */
+  readonly omitsRecorded?: boolean;
   readonly log: Logger;
   readonly onProgress?: ((done: number, all: number) => void) | undefined;
 }
@@ -70,8 +73,11 @@ export async function applyConversationRevocations(
   try {
     // The holds come first, so that the store preserves the held content that the following steps delete.
     await sendHolds(store, held);
-    const result = await replayEntries(store, entries, (done) =>
-      onProgress?.(done, entries.length),
+    const missing = options.omitsRecorded
+      ? await omitRecordedEntries(store, listLocalShards(store), entries)
+      : entries;
+    const result = await replayEntries(store, missing, (done) =>
+      onProgress?.(done, missing.length),
     );
     const postpone = (error: unknown): void => {
       if (!(error instanceof ParleyError)) throw error;
@@ -104,6 +110,10 @@ async function readEffects(database: Database, keyWrap: KeyWrap): Promise<Databa
 
 function listShardKeys({ broker }: IsolatedStore): Uint8Array[] {
   return Array.from({ length: broker.shardCount }, (_, shard) => getSettingsKey(shard));
+}
+
+function listLocalShards(store: IsolatedStore): number[] {
+  return listShardKeys(store).flatMap((key, shard) => (store.isLocal(key) ? shard : []));
 }
 
 /** Only adds holds. The server releases the lifted ones when it starts. */

@@ -253,6 +253,15 @@ describe('applying other changes after a restore', () => {
     assert.equal(live.view(id).closed && live.view(id).locks, LOCK_BIT.name);
   });
 
+  it('keeps a retention period that was lengthened without an entry', async () => {
+    const { live, id } = startGroup();
+    live.update(id, ANA, { keepMs: HOUR_MS, properties: { messageTimerMs: 60_000 } });
+    const logged = [...live.entries];
+    live.nowMs += 1000;
+    live.update(id, ANA, { keepMs: 0, properties: { messageTimerMs: 0 } });
+    assert.deepEqual(await live.backUp().replay(logged), []);
+  });
+
   it("deletes an application's conversation, but not a later one with its key", async () => {
     const live = new LoggingShard();
     const [id, caller] = [deriveKeyedGroup('order-1', 7), getSystemUser(7)];

@@ -16,9 +16,9 @@ import { planReplay, type PlannedStep } from './replay-plan.ts';
 export interface ReplayTarget {
   readonly broker: {
     propose(command: Uint8Array): Promise<{ readonly replayed: boolean }>;
-    readDetails(
-      key: Uint8Array,
-    ): Promise<{ readonly conversation?: { readonly name: string } | undefined }>;
+    readDetails(key: Uint8Array): Promise<{
+      readonly conversation?: { readonly name: string; readonly updateTimeMs: number } | undefined;
+    }>;
   };
   /** False if another node stores the conversation. */
   isLocal(key: Uint8Array): boolean;
@@ -89,14 +89,15 @@ class ConversationReplay {
     const isLocal = this.#target.isLocal(this.#key);
     for (const { id } of entries)
       this.#result.outcomes.set(id, isLocal ? 'unchanged' : 'elsewhere');
-    if (!isLocal || !(await this.#readName())) return;
-    for (const phase of planReplay(entries))
+    const lastRowMs = isLocal ? await this.#readDetails() : undefined;
+    if (lastRowMs === undefined) return;
+    for (const phase of planReplay(entries, lastRowMs))
       for (const steps of splitIntoChunks(phase, STEPS_AT_ONCE))
         await Promise.all(steps.map((step) => this.#runStep(step)));
   }
 
-  /** Returns false if the restored state lacks the conversation. */
-  async #readName(): Promise<boolean> {
+  /** Records the name, and returns the time of the last row, or undefined if the restored state lacks the conversation. */
+  async #readDetails(): Promise<number | undefined> {
     try {
       const { broker } = this.#target;
       const details = await broker
@@ -104,11 +105,11 @@ class ConversationReplay {
         .catch(ignoreReason('CONVERSATION_UNKNOWN'));
       const name = details?.conversation?.name;
       if (name) this.#result.names.set(this.#conversationId, name);
-      return details !== undefined;
+      return details && (details.conversation?.updateTimeMs ?? 0);
     } catch (error) {
       if (!(error instanceof ParleyError)) throw error;
       this.#failure = error.message;
-      return true;
+      return 0;
     }
   }
 

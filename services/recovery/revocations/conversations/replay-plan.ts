@@ -20,9 +20,11 @@ export type ReplayPlan = readonly (readonly PlannedStep[])[];
 
 /** Keeps the command small. */
 const OWNERS_MAX = 100;
+/** These rules delete messages. */
+const RETENTION_RULES = ['keepMs', 'isKeptByOperator', 'messageTimerMs'];
 
-/** `all` is oldest first. */
-export function planReplay(all: readonly ConversationEntry[]): ReplayPlan {
+/** `all` is oldest first. `lastRowMs` is the time of the restored conversation's last row. */
+export function planReplay(all: readonly ConversationEntry[], lastRowMs: number): ReplayPlan {
   const deletions = all.filter(({ kind }) => kind === 'conversation.deleted');
   const users = [
     ...Map.groupBy(
@@ -34,7 +36,7 @@ export function planReplay(all: readonly ConversationEntry[]): ReplayPlan {
     deletions.map((entry) => ({ entry, step: { is: 'deleteConversation' } })),
     [...users.flatMap((user) => planUser(...user)), ...all.flatMap(planInvites)],
     // Encryption requires that the guests are gone, and the last phase depends on whether the group is closed.
-    planRules(all),
+    planRules(all, lastRowMs),
     planOwners(users),
     all.flatMap((entry) =>
       entry.message ? { entry, step: { is: 'deleteMessage', message: entry.message } } : [],
@@ -93,11 +95,16 @@ function planInvites(entry: ConversationEntry): PlannedStep[] {
   return ids.map((inviteId) => ({ entry, step: { is: 'endInvite', inviteId, isRevoked } }));
 }
 
-function planRules(all: readonly ConversationEntry[]): PlannedStep[] {
+/**
+ * A conversation with a later row keeps its retention, because the log may lack the entry that lengthened it again, and
+ * deleted messages cannot return.
+ */
+function planRules(all: readonly ConversationEntry[], lastRowMs: number): PlannedStep[] {
   const steps: PlannedStep[] = [];
   const later = new Set<string>();
   for (const entry of all.toReversed()) {
     if (entry.rules === undefined) continue;
+    if (entry.timeMs < lastRowMs) for (const name of RETENTION_RULES) later.add(name);
     const rules = pickRules(entry.rules, (name) => !later.has(name));
     for (const name of Object.keys(rules)) later.add(name);
     if (Object.keys(rules).length > 0) steps.push({ entry, step: { is: 'tighten', rules } });

@@ -74,7 +74,8 @@ export class LoggingShard extends Shard {
       },
       readDetails: async (key: Uint8Array) => {
         if (!this.rows.has(key.join())) throw new ParleyError('CONVERSATION_UNKNOWN', 'not found');
-        return { conversation: { name: this.view(key).name } };
+        const { name, lastTimeMs } = this.view(key);
+        return { conversation: { name, updateTimeMs: lastTimeMs } };
       },
     };
     return { broker, isLocal: () => true };
