@@ -10,6 +10,7 @@ import type { DatabaseTarget } from '../../../platform/database/database-target.
 import type { FileStore } from '../../media/ports.ts';
 import type { BackupNode } from '../backup/backup-node.ts';
 import { withDatabase } from '../backup/create/stored-accounts.ts';
+import { forwardFileStore } from '../backup/restore/forward-file-store.ts';
 import { throwUnreadableStore } from '../backup/restore/restore-database-checks.ts';
 import { throwStoreError } from '../backup/restore/restore-files.ts';
 import {
@@ -92,22 +93,10 @@ function markOnFirstWrite(store: FileStore, { from, oldSecret, runId }: RekeyNod
       state: 'incomplete',
       migrationId: runId,
     }));
-  return {
-    pieces: store.pieces,
+  return forwardFileStore(store, {
     begin: (key) => mark().then(() => store.begin(key)),
     writeMarker: mark,
-    put: (file, part, bytes) => store.put(file, part, bytes),
-    finish: (file, parts) => store.finish(file, parts),
-    remove: (file) => store.remove(file),
-    createPartLink: (file, part, expiresMs) => store.createPartLink(file, part, expiresMs),
-    verifiesHashes: (file) => store.verifiesHashes(file),
-    limitLinkExpiry: (wantedMs) => store.limitLinkExpiry(wantedMs),
-    listParts: (file) => store.listParts(file),
-    createLink: (file, shown) => store.createLink(file, shown),
-    read: (file, range) => store.read(file, range),
-    has: (file) => store.has(file),
-    readMarker: () => store.readMarker(),
-  };
+  });
 }
 
 async function writeData(

@@ -20,6 +20,7 @@ import {
 } from '../../../accounts/identity/erasure/undone-erasures.ts';
 import { HashIndex } from '../store/hash-index.ts';
 import { createDurableTables } from '../create/stored-accounts.ts';
+import { forwardFileStore } from './forward-file-store.ts';
 
 const BUFFERED_LINES_MAX = 200;
 
@@ -66,19 +67,12 @@ export async function copyDatabase({
 
 export function discardFileWrites(store: FileStore): FileStore {
   const discard = (): Promise<void> => Promise.resolve();
-  return {
+  return forwardFileStore(store, {
     ...{ put: discard, finish: discard, remove: discard, writeMarker: discard },
     pieces: { ...store.pieces, put: discard, remove: discard, removeOrphans: discard },
     begin: () => Promise.resolve(''),
     createPartLink: () => Promise.reject(new Error('a dry run accepts no uploads')),
-    verifiesHashes: (file) => store.verifiesHashes(file),
-    limitLinkExpiry: (wantedMs) => store.limitLinkExpiry(wantedMs),
-    listParts: (file) => store.listParts(file),
-    createLink: (file, shown) => store.createLink(file, shown),
-    read: (file, range) => store.read(file, range),
-    has: (file) => store.has(file),
-    readMarker: () => store.readMarker(),
-  };
+  });
 }
 
 /** A discarded record reads as empty, so that the restore does not count it as missing. */
