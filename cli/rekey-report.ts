@@ -19,7 +19,6 @@ export function formatRekeyReport(report: RekeyReport, config: Settings): string
     ]),
     'Replace these secrets, because the old key may have exposed them:',
     ...secrets.map(({ kind, count, action }) => `  - ${kind} (${count}): ${action}`),
-    '  - invite links of groups and channels: Ask their admins to revoke the links and create new ones, because old backups contain them.',
     '  - credentials in your settings: If they were stored near the old key file, change them at their providers.',
   ];
 }

@@ -26,7 +26,12 @@ import type { ApplyResult } from './contract.ts';
 import { deleteConversation, eraseNextRows } from './deletion.ts';
 import { checkEncryptableMembers } from './enable-encryption.ts';
 import { HEADER_FLAG } from './header.ts';
-import { groupGuestsByInvitation, isExpiredOrUsedUp, readInvitations } from './invitations.ts';
+import {
+  groupGuestsByInvitation,
+  isExpiredOrUsedUp,
+  readInvitations,
+  replaceSecret,
+} from './invitations.ts';
 import { endInvitation, endUserInvitations, revokeInvitation } from './invite-commands.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { appendMemberFact } from './membership.ts';
@@ -47,6 +52,7 @@ export function applyAccessStep(context: ApplyContext, command: ReapplyAccessCom
   const { header, isCreated } = context.live;
   const { step, createTimeMs } = command;
   if (!isCreated || !isZero(command.caller)) return reject(context, unknownConversationError());
+  if (step.is === 'endAllInvites') return endAllInvites(context, step);
   if (!supportsApplications(context))
     return reject(context, createRejection('FEATURE_DISABLED', "the backup's version is too old"));
   if (step.is === 'deleteConversation') {
@@ -125,6 +131,18 @@ function endInvite(context: ApplyContext, { inviteId, isRevoked }: Step<'endInvi
   if (isRevoked) return revokeInvitation(context, i, invitation, SYSTEM_USER);
   if (isExpiredOrUsedUp(invitation, clockMs)) return noopResult(context);
   endInvitation(live, i, groupGuestsByInvitation(live).has(invitation.number));
+  return { conversation, answer: registerResult(context) };
+}
+
+function endAllInvites(context: ApplyContext, { secret }: Step<'endAllInvites'>): ApplyResult {
+  const { live, conversation } = context;
+  const all = readInvitations(live.header);
+  if (all.length === 0) return noopResult(context);
+  const guests = groupGuestsByInvitation(live);
+  for (const [i, { number }] of [...all.entries()].reverse()) {
+    replaceSecret(live, i, Buffer.from(secret, 'hex'));
+    endInvitation(live, i, guests.has(number));
+  }
   return { conversation, answer: registerResult(context) };
 }
 

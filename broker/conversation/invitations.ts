@@ -105,6 +105,11 @@ export function exhaustInvitation(live: LiveConversation, i: number): void {
   live.markHeaderDirty();
 }
 
+export function replaceSecret(live: LiveConversation, i: number, secret: Uint8Array): void {
+  live.header.bytes.set(secret, getEntryOffset(live.header, i) + 16);
+  live.markHeaderDirty();
+}
+
 export function recordUse(live: LiveConversation, i: number): void {
   const at = getEntryOffset(live.header, i) + 48;
   live.header.view.setUint32(at, live.header.view.getUint32(at, true) + 1, true);

@@ -74,6 +74,8 @@ export interface AccessRecord {
   readonly conversationId: string;
   /** The conversation's creation time. After a deletion, a new conversation can have the same ID. */
   readonly createTimeMs: number;
+  /** Absent for the workspace and the built-in application. */
+  readonly applicationId?: number;
   readonly epoch: number;
   readonly index: number;
   readonly timeMs: number;
@@ -86,6 +88,8 @@ export type AccessStep =
   | { readonly is: 'deleteMessage'; readonly message: MessageIdentity }
   | { readonly is: 'tighten'; readonly rules: Partial<AccessRules> }
   | { readonly is: 'endInvite'; readonly inviteId: string; readonly isRevoked: boolean }
+  /** Ends every invitation. Those that stay listed for their guests get this secret, which is in hex. */
+  | { readonly is: 'endAllInvites'; readonly secret: string }
   | ({ readonly is: 'restrict'; readonly userId: string } & Pick<
       AccessChange,
       'isBanned' | 'mutedUntilMs'

@@ -106,10 +106,14 @@ export class RestoredStore {
     return this.#ownShards.has(getSlot(key) % this.shards);
   }
 
+  flush(): Promise<void> {
+    return this.#calls.flush();
+  }
+
   async close(): Promise<void> {
     this.#stores.stop();
     // The server that starts next may be of the previous version, which cannot apply a restore's commands from the log.
-    if (this.#isIsolated) await this.#calls.flush();
+    if (this.#isIsolated) await this.flush();
     await this.#calls.stop();
     this.#worker.removeAllListeners('exit');
     await this.#worker.terminate();

@@ -1,6 +1,6 @@
 /** Defines the tests of `parley restore --new-key` on a server that uses every feature. */
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,6 +51,8 @@ class Replacement {
   oldFiles: Json = {};
   observed: Json = {};
   report!: RekeyResult['rekey'];
+  /** One link has admitted a guest, and the other is unused. */
+  readonly inviteCodes: string[] = [];
   #mediaId = '';
   readonly #stores: Record<string, string> = {};
 
@@ -94,6 +96,7 @@ class Replacement {
     const code = await world.outside.inbox.waitForMail(ADDRESS, /Subject: (.+) is your code/);
     await world.call(user, 'POST /v1/auth/email:confirm', { ticket, code });
     this.#mediaId = await upload(world, user, Buffer.from('Chart'));
+    await this.#createInvites();
     this.oldUser = user;
     this.oldKeys = await this.openKeys(`${node.dataDir}.key`);
     await this.assertSignatures(this.oldKeys, true);
@@ -121,6 +124,17 @@ class Replacement {
     this.report = (JSON.parse(await node.run(...command)) as RekeyResult).rekey;
     node.saveSettings({ PARLEY_KEY_FILE: this.newKeyFile });
     await node.boot();
+  }
+
+  async #createInvites(): Promise<void> {
+    const { world, inviteCodes } = this;
+    const route = `POST /v1/conversations/${await world.createGroup('Links')}/invites`;
+    for (let i = 0; i < 2; i++) {
+      const body = { accountsOnly: false };
+      inviteCodes.push((await world.call<{ code: string }>(world.shared.ana, route, body)).code);
+    }
+    const guest = { inviteCode: inviteCodes[0], displayName: 'Gil', requestId: randomUUID() };
+    await world.authenticate('guest', guest);
   }
 
   async #useExternalDatabase(): Promise<void> {
@@ -221,7 +235,7 @@ export function testNewKey(suite: Suite, { isExternal }: { readonly isExternal: 
       await world.getRejection(ANONYMOUS, 'POST /v1/auth/refresh', { refreshToken }),
       'TOKEN_INVALID',
     );
-    assert.match(report.notes.join('\n'), /signed out.*Guests cannot sign in again \(1\)/s);
+    assert.match(report.notes.join('\n'), /signed out.*Guests cannot sign in again \(2\)/s);
     const { passwords, ...counts } = Object.fromEntries(
       report.secrets.map(({ kind, count }) => [kind, count]),
     );
@@ -247,6 +261,15 @@ export function testNewKey(suite: Suite, { isExternal }: { readonly isExternal: 
   it('accepts nothing that the old keys sign', async () => {
     await run.assertSignatures(run.oldKeys, false);
     await run.assertSignatures(await run.openKeys(run.newKeyFile), true);
+  });
+
+  it('accepts no invite link from the old backups', async () => {
+    const { world, inviteCodes, report } = run;
+    const user = await world.logIn('ursula');
+    for (const code of inviteCodes)
+      for (const route of [`GET /v1/invites/${code}`, `POST /v1/invites/${code}:accept`])
+        assert.equal(await world.getRejection(user, route), 'INVITE_UNKNOWN', route);
+    assert.match(report.notes.join('\n'), /invite links of groups and channels \(2\) no longer/);
   });
 
   it('stores nothing that the old keys decrypt, not even in dead rows or the WAL', async () => {

@@ -7,6 +7,7 @@ import {
 } from '../../../platform/database/rekey-rules.ts';
 import { readBytes, readId, readText, readUserId } from '../../../platform/database/rows.ts';
 import { CONTEXTS } from './cipher-contexts.ts';
+import { CLEAR_MAIL, IS_OPEN } from './invitations/pg-invite-queue.ts';
 
 export const ACCOUNT_CLAIMS_REKEY: RekeyRule = (keys) => ({
   columns: {
@@ -110,6 +111,13 @@ export const SIGNUP_CODES_REKEY: RekeyRule = (keys) => ({
     encrypted_content: reencrypt(keys, (row) =>
       CONTEXTS.invite('content', readBytes(row, 'code_hash')),
     ),
+  },
+  // An email waits in this table with its link, so any old backup may contain the link.
+  prepare: async (source) => {
+    const { length } = await source.run(`update signup_codes set revoked_at = now(), ${CLEAR_MAIL}
+      where (is_mailed or encrypted_email is not null) and ${IS_OPEN} returning 1`);
+    const note = `The unused invitations that were emailed (${length}) are revoked, because the old backups may contain their links. Send them again.`;
+    return { notes: length > 0 ? [note] : [] };
   },
 });
 

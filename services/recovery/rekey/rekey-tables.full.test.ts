@@ -159,6 +159,18 @@ describe('converting the tables to a new key', function () {
     }
   });
 
+  it('revokes the sign-up links that were emailed', async () => {
+    const old = await install();
+    await run(
+      old.database,
+      `insert into signup_codes (code_hash, uses, uses_left, created_at, is_mailed)
+        values ('\\x01', 1, 1, now(), true), ('\\x02', 1, 1, now(), false)`,
+    );
+    const { database } = await replaceKey(old);
+    const open = await run(database, 'select is_mailed from signup_codes where revoked_at is null');
+    assert.deepEqual(open, [{ is_mailed: false }]);
+  });
+
   it('names a value that it cannot decrypt', async () => {
     const old = await install();
     await run(old.database, `insert into holds values (gen_random_uuid(), 'usr', '\\x01', now())`);

@@ -13,6 +13,7 @@ import {
   type RestoreResult,
 } from '../backup/restore/restore.ts';
 import type { DataReport, ExposedSecrets, RekeyNodes } from './contract.ts';
+import { endInvitations } from './end-invitations.ts';
 import {
   assertDestinationEmpty,
   assertOldAuthorityUntrusted,
@@ -106,6 +107,8 @@ async function replaceKey(replacement: Replacement, plan: RestorePlan): Promise<
         'SHARD_UNAVAILABLE',
         `${options.backups.label} has only the shards of this node, and --new-key needs all of them: put the node-<number> folders of all nodes in one directory, or back up the running cluster`,
       );
+    options.startStage?.('Ending invite links');
+    const groups = await endInvitations(nodes.from, log);
     options.startStage?.('Encrypting conversations with the new key');
     const { usedLogEngine } = await rekeyStore(nodes, {
       ...{ log, onProgress, allBytes: storeBytes },
@@ -115,7 +118,9 @@ async function replaceKey(replacement: Replacement, plan: RestorePlan): Promise<
     rmSync(nodes.from.config.dataDir, { recursive: true });
     const { secrets, notes } = await staged.write();
     const exposed = usedLogEngine ? [...secrets, LOG_ENGINE_PASSWORD] : secrets;
-    const rekey = { newKeyFile, usedLogEngine, secrets: exposed, notes };
+    const linkNote = `The invite links of groups and channels (${groups}) no longer work, because the old backups contain them. Ask their admins to create new links.`;
+    const allNotes = groups > 0 ? [...notes, linkNote] : notes;
+    const rekey = { newKeyFile, usedLogEngine, secrets: exposed, notes: allNotes };
     // The replacement has ended the sessions that the restore kept.
     const { sessions: _ended, ...result } = restored;
     return { ...result, rekey };

@@ -28,6 +28,7 @@ import { createReplayResult, replayEntries, type ReplayResult } from './replay-e
 export interface IsolatedStore {
   readonly broker: BrokerClient;
   isLocal(key: Uint8Array): boolean;
+  flush(): Promise<void>;
   close(): Promise<void>;
 }
 
