@@ -185,10 +185,11 @@ export class ShardEffects {
   #recordAccess(index: number, command: Uint8Array, changes: readonly AccessChange[]): void {
     const { machine, access } = this.#options;
     const conversation = commandKey(command);
-    const { createTimeMs = 0, lastTimeMs = 0 } = machine.view(conversation) ?? {};
+    const { createTimeMs = 0, lastTimeMs = 0, applicationId } = machine.view(conversation) ?? {};
     access.add({
       conversationId: encodeId('cnv', conversation),
       ...{ createTimeMs, epoch: machine.settings.epoch, index, changes },
+      ...(applicationId ? { applicationId } : {}),
       // A command that a quarantine kept has an old timestamp, and an imported row has its original time.
       timeMs: Math.max(lastTimeMs, readTimestamp(toDataView(command))),
     });

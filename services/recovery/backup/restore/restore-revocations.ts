@@ -8,7 +8,10 @@ import {
   type Outcomes,
 } from '../../revocations/accounts/account-revocations.ts';
 import type { RevocationLog } from '../../revocations/contract.ts';
-import { describeConversationRevocation } from '../../revocations/conversations/conversation-entries.ts';
+import {
+  describeConversationRevocation,
+  listCleanupEntries,
+} from '../../revocations/conversations/conversation-entries.ts';
 import { applyConversationRevocations } from '../../revocations/conversations/conversation-revocations.ts';
 import {
   createReplayResult,
@@ -44,7 +47,10 @@ const RULES: RevocationRules = {
     entry.source === 'accounts'
       ? describeAccountRevocation(entry)
       : describeConversationRevocation(entry),
-  listRelated: listRelatedEntries,
+  listRelated: (all, chosen) => [
+    ...listRelatedEntries(all, chosen),
+    ...listCleanupEntries(all, chosen),
+  ],
 };
 
 /** Throws if `--undo` names an entry that no restore can undo. */

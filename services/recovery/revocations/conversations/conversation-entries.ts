@@ -45,9 +45,26 @@ export function describeConversationRevocation({
   return isKnownKind(kind) ? DESCRIPTIONS[kind] : ends(kind);
 }
 
+/** Returns the deletions of conversations that followed the chosen deletions of their applications. */
+export function listCleanupEntries(
+  entries: readonly Revocation[],
+  chosen: readonly Revocation[],
+): Revocation[] {
+  const causes = chosen.filter(({ kind }) => kind === 'application.deleted');
+  return entries.filter(
+    ({ kind, detail, timeMs }) =>
+      kind === 'conversation.deleted' &&
+      causes.some(
+        (cause) =>
+          Number(cause.subject['applicationId']) === detail['applicationId'] &&
+          timeMs > cause.timeMs,
+      ),
+  );
+}
+
 /** A restore reuses log indexes, but only in a new epoch. */
 export function toRevocations(record: AccessRecord): NewRevocation[] {
-  const { conversationId, createTimeMs, epoch, index, timeMs } = record;
+  const { conversationId, createTimeMs, applicationId, epoch, index, timeMs } = record;
   return record.changes.map(({ kind, userId, inviteId, message, rules, ...detail }, i) => ({
     key: `${epoch} ${conversationId} ${index} ${i}`,
     ...{ source: 'conversations', kind, timeMs },
@@ -60,6 +77,7 @@ export function toRevocations(record: AccessRecord): NewRevocation[] {
     detail: {
       ...detail,
       createTimeMs,
+      ...(applicationId !== undefined && { applicationId }),
       ...(message && { message: { ...message } }),
       ...(rules && { rules }),
     },
