@@ -14,7 +14,11 @@ import { confirm } from './confirm.ts';
 import { pluralize, printMessage } from './output.ts';
 import { formatRekeyReport } from './rekey-report.ts';
 import { describeSessions, EXIT_PARTIAL, formatRestoreReport } from './restore-report.ts';
-import { type RevocationOptions, withRevocationOptions } from './revocation-options.ts';
+import {
+  assertNotEntryId,
+  type RevocationOptions,
+  withRevocationOptions,
+} from './revocation-options.ts';
 import { formatRevocationReport } from './revocation-report.ts';
 import { parseRestoreTime } from './time-options.ts';
 
@@ -82,6 +86,7 @@ export function restoreCommand(): Command {
   const command = declareOptions();
   return withJson(command).action(async (place: string, options: RestoreOptions) => {
     if (options.historyOnly === true) return restoreHistory(command, place, options);
+    assertNotEntryId(place, options);
     const { dryRun = false } = options;
     const { config, restored } = await runRestore(command, place, options);
     if (!restored.isWhole) process.exitCode = EXIT_PARTIAL;

@@ -1,5 +1,6 @@
 /** The options with which `parley restore` and `parley recover` leave out entries of the revocation log. */
 import { type Command, InvalidArgumentError } from 'commander';
+import { ParleyError } from '../core/errors.ts';
 import { normalizeNumber } from '../core/portable/text/typed-input.ts';
 import { parseRestoreTime } from './time-options.ts';
 
@@ -9,11 +10,13 @@ export interface RevocationOptions {
   readonly ignoreEpoch?: readonly number[];
 }
 
+const ENTRY_ID = /^[0-9a-f]{16}$/i;
+
 export function withRevocationOptions(command: Command): Command {
   return command
     .option(
       '--undo <ids>',
-      'undo these later revocations, removals or deletions, by their IDs in the report',
+      'undo these later revocations, removals or deletions, by their comma-separated IDs in the report',
       parseEntryIds,
     )
     .option(
@@ -28,9 +31,18 @@ export function withRevocationOptions(command: Command): Command {
     );
 }
 
+/** `--undo ID ID` would otherwise read the second ID as a folder. */
+export function assertNotEntryId(location: string, { undo }: RevocationOptions): void {
+  if (undo === undefined || !ENTRY_ID.test(location)) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    `${location} is an ID, not a backup location: separate the IDs with commas, as in --undo ${[...undo, location].join()}`,
+  );
+}
+
 function parseEntryIds(typed: string, previous: readonly string[] = []): readonly string[] {
   const ids = splitList(typed.toLowerCase());
-  if (!ids.every((id) => /^[0-9a-f]{16}$/.test(id)))
+  if (!ids.every((id) => ENTRY_ID.test(id)))
     throw new InvalidArgumentError(
       'Expected IDs of 16 hex digits from the first column of the report, which "parley restore --dry-run" prints.',
     );
