@@ -251,6 +251,11 @@ export class BackupSchedule {
   }
 }
 
+/** Makes a restored server report it if this location is later empty, instead of creating it again. */
+export function rememberLocation(dataDir: string, place: string): void {
+  writeFileAtomic(join(dataDir, FILE), `${JSON.stringify({ ...UNKNOWN, place })}\n`);
+}
+
 function readState(dataDir: string): BackupState {
   try {
     // The cast is safe because this class wrote the file. If it is missing or damaged, the next backup simply runs

@@ -2,7 +2,7 @@
 /** Tests how a server's revocations reach its backups, also while the destination is unavailable. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { withSilentListener } from '../../../core/testing/silent-listener.ts';
@@ -77,5 +77,17 @@ describe('copying revocations', () => {
     await waitFor(async () => 1000 * (await fetchMetric(server.url, gauge)) > beforeMs, 'the copy');
     assert.equal(await fetchBacklog(), 0);
     assert.deepEqual(await listRemoved(destination), removed);
+  });
+
+  it('reports a destination that is missing after a restore, instead of creating it again', async () => {
+    await server.stop();
+    rmSync(server.dataDir, { recursive: true });
+    const { code, output } = await cli.run(['restore', cli.place]);
+    assert.equal(code, 0, output);
+    rmSync(cli.place, { recursive: true });
+    await server.start({ PARLEY_BACKUP_TO: cli.place });
+    const isReported = (): boolean => server.log.includes('check that the right disk is mounted');
+    await waitFor(() => isReported() || existsSync(cli.place), 'the first copy');
+    assert.equal(existsSync(cli.place), false);
   });
 });

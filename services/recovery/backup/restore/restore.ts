@@ -17,6 +17,7 @@ import type { RevocationLog } from '../../revocations/contract.ts';
 import { restoreArchive } from '../create/archived-history.ts';
 import { withDatabase } from '../create/stored-accounts.ts';
 import type { BackupNode, RestoredMember } from '../backup-node.ts';
+import { rememberLocation } from '../backup-schedule.ts';
 import type { BackupStore } from '../store/backup-store.ts';
 import type { Backup } from '../contract.ts';
 import { assessDamage, saveDamage } from '../store/damage.ts';
@@ -93,6 +94,7 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
     const repair = new PartRepair(options.backups);
     const restored = await restoreEverything({ ...options, node }, plan, repair);
     await recordDamage(options, [...repair.repaired, ...repair.lost]);
+    rememberLocation(node.config.dataDir, options.backups.label);
     return restored;
   });
 }
