@@ -139,10 +139,14 @@ const WATCHED: Readonly<Record<string, WatchedTable>> = {
   ] },
 };
 
+/** `pg_restore --data-only` inserts rows with an empty search path. They are not changes, and it copies the log too. */
+const IS_NOT_LOADING = "pg_catalog.current_schemas(false) <> '{}'";
+
 const TRIGGERS = Object.entries(WATCHED).flatMap(([table, { key, owner = '', triggers }]) =>
   triggers.map(
     ([kind, event, when, columns], i) =>
-      `create trigger parley_revocation_${i + 1} after ${event} on ${table} for each row when (${when})
+      `create trigger parley_revocation_${i + 1} after ${event} on ${table} for each row
+        when (${event.startsWith('insert') ? `${IS_NOT_LOADING} and ${when}` : when})
         execute function parley_revocation_trigger('${kind}', '${key}', '${owner}', '${columns}');`,
   ),
 );

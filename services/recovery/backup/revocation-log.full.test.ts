@@ -48,6 +48,7 @@ describe('the revocation log', () => {
   /** Runs before each write to a destination. */
   let beforeWrite: () => Promise<void>;
   let written: string[];
+  let writeTimesMs: number[];
   const copiers: RevocationCopier[] = [];
 
   class ObservedStorage extends DirectoryStorage {
@@ -55,6 +56,7 @@ describe('the revocation log', () => {
       await beforeWrite();
       await super.write(name, bytes);
       written.push(name);
+      writeTimesMs.push(time.nowMs());
     }
   }
 
@@ -134,7 +136,12 @@ describe('the revocation log', () => {
       update revocation_span set starts_at = now() - interval '100 days', complete_until = null`);
     root = mkdtempSync(join(tmpdir(), 'parley-revocations-'));
     time = new VirtualTime(Date.now());
-    [waitForFollower, beforeWrite, written] = [async () => {}, async () => {}, []];
+    [waitForFollower, beforeWrite, written, writeTimesMs] = [
+      async () => {},
+      async () => {},
+      [],
+      [],
+    ];
     const database = (): typeof identity.stores.database => identity.stores.database;
     // Skipping time must not make the probe look slow, because it would then wake every job.
     const timers = {
@@ -236,6 +243,12 @@ describe('the revocation log', () => {
         listFiles(),
       );
       assert.equal(files.length, 4);
+      // Cloudflare R2 rejects a second write to a key within a second.
+      const headsMs = writeTimesMs.filter((_, i) => written[i]?.includes('heads'));
+      assert.ok(
+        headsMs.every((ms, i) => ms - (headsMs[i - 1] ?? 0) >= 1000),
+        String(headsMs),
+      );
     });
 
   it('copies account entries while the follower is behind, without claiming to be complete', async () => {
@@ -393,6 +406,13 @@ describe('the revocation log', () => {
     time.skip(DAY);
     await prune(2);
     assert.deepEqual(readdirSync(join(root, 'a/revocations/heads')), []);
+  });
+
+  it('does not record the rows that pg_restore loads', async () => {
+    await runSql(`begin; select pg_catalog.set_config('search_path', '', true);
+      insert into public.holds values (gen_random_uuid(), 'usr', '\\x01', now()); commit`);
+    await runSql('delete from holds');
+    assert.equal(listKinds(await readTable()), 'hold.lifted');
   });
 
   it('keeps six weeks in the table, and records where it then begins', async () => {

@@ -46,6 +46,8 @@ export interface CopyStatus {
 const HEARTBEAT_MS = MINUTE;
 /** A node leaves the work for this long to the node that wrote the head. */
 const STANDBY_MS = 3_000;
+/** Cloudflare R2 accepts one write per second to a key. During a backlog, a turn also ends after this time. */
+const HEAD_INTERVAL_MS = 1_000;
 const SLOW_FOLLOWER_MS = 2_000;
 /** During a rolling upgrade, no node may have the log yet. That is not a failure. */
 const UPGRADE_MS = 10_000;
@@ -81,7 +83,7 @@ export class RevocationCopier {
     await this.#job.stop();
     if (this.#head === undefined || this.#fault !== '') return;
     const destination = await this.#options.openDestination();
-    await this.#copy(destination, await this.#readHead(destination), true);
+    while ((await this.#copy(destination, await this.#readHead(destination), true)).hasMore);
   }
 
   async getStatus(): Promise<CopyStatus> {
@@ -117,7 +119,10 @@ export class RevocationCopier {
   }
 
   async #runTurn(): Promise<Wait> {
-    this.#behindSinceMs ??= this.#options.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#behindSinceMs ??= nowMs;
+    const waitMs = this.#writtenMs + HEAD_INTERVAL_MS - nowMs;
+    if (waitMs > 0) return waitMs;
     try {
       const wait = await this.#copyOrStandBy();
       this.#fault = '';
@@ -149,6 +154,7 @@ export class RevocationCopier {
     const batch = await this.#copy(destination, head, this.#wantedMs !== undefined);
     const { through, completeUntilMs, requestTimeMs, awaitsUpgrade } = batch;
     this.#followerFault = awaitsUpgrade ? '' : batch.fault;
+    if (batch.hasMore) return 0;
     if (completeUntilMs > (head?.completeUntilMs ?? 0)) this.#behindSinceMs = undefined;
     if (this.#wantedMs === undefined || through !== head?.through) this.#wantedMs = requestTimeMs;
     if (!awaitsUpgrade && completeUntilMs < Math.min(this.#wantedMs, requestTimeMs))
@@ -163,7 +169,7 @@ export class RevocationCopier {
     return head;
   }
 
-  /** Returns the last batch. Without entries, a later time waits for the next heartbeat unless `isUrgent`. */
+  /** Writes the head at most once, and returns the last batch. Without entries, a later time waits for the next heartbeat unless `isUrgent`. */
   async #copy(
     destination: Destination,
     found: Head | undefined,
@@ -171,6 +177,7 @@ export class RevocationCopier {
   ): Promise<Batch> {
     const { feed, epoch, node, clock } = this.#options;
     const others = found?.others ?? (await readOtherHeads(destination, epoch));
+    const endMs = clock.monotonicMs() + HEAD_INTERVAL_MS;
     for (let head = found; ; this.#job.recordProgress()) {
       const after = head?.through ?? 0;
       const batch = await feed.read(after);
@@ -178,16 +185,17 @@ export class RevocationCopier {
       const completeUntilMs = batch.completeUntilMs || (head?.completeUntilMs ?? 0);
       const isDue = head === undefined || clock.monotonicMs() - this.#writtenMs >= HEARTBEAT_MS;
       const isLater = isUrgent && completeUntilMs !== head?.completeUntilMs;
-      if (entries.length === 0 && !isDue && !isLater) return batch;
+      if (entries.length === 0 && head === found && !isDue && !isLater) return batch;
       const name = toFileName(epoch, { after, through });
       if (entries.length > 0) await writeLogFile(destination, name, { entries, completeUntilMs });
       // After a long outage, the table may have lost entries that were never copied.
       const startMs: number =
         head && batch.startMs <= head.completeUntilMs ? head.startMs : batch.startMs;
       head = { through, startMs, completeUntilMs, timeMs: clock.nowMs(), node, others };
+      if (batch.hasMore && clock.monotonicMs() < endMs) continue;
       await writeLogFile(destination, toHeadName(epoch), head);
       [this.#head, this.#writtenMs] = [head, clock.monotonicMs()];
-      if (!batch.hasMore) return batch;
+      return batch;
     }
   }
 
