@@ -129,4 +129,16 @@ describe('conversations after a restore', () => {
     await sendScheduled();
     assert.deepEqual(await ana.user.readTexts(plain), ['later']);
   });
+
+  it('keep their rules in a recovery whose log lacks the entries that lifted them', async () => {
+    const route = `/v1/conversations/${plain}`;
+    await ana.user.call(`PATCH ${route}`, { keepMs: DAY_MS, archived: true });
+    await ana.user.call(`PATCH ${route}`, { keepMs: 0, archived: false });
+    const lifted = `delete from revocations where kind = 'conversation.unrestricted'`;
+    await server.stop();
+    assert.equal(await sql(lifted), 1);
+    const { code, output } = await cli.run(['recover']);
+    assert.equal(code, 0, output);
+    assert.doesNotMatch(output, /Applied|FAILED/);
+  });
 });

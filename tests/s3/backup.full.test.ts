@@ -5,11 +5,13 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import { testBackupStorage } from '../../services/recovery/backup/store/backup-storage-contract.ts';
 // The AWS library sets a global when it is first loaded.
 import '../../services/recovery/backup/store/s3-storage.ts';
 import { parseBackupLocation } from '../../services/recovery/backup/store/backup-location.ts';
 import { BackupRunner } from '../system/backup/backup-runner.ts';
+import { fetchMetric } from '../harness/metrics-page.ts';
 import { MediaClient } from '../harness/users/media-client.ts';
 import { ServerUnderTest } from '../harness/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
@@ -53,6 +55,32 @@ describe('backups in an S3 store', () => {
     assert.equal(restored.code, 0, restored.output);
     await server.start();
     assert.equal((await ana.request('GET /v1/users/me')).status, 200);
+  });
+
+  it('receive a later revocation, which a restore applies after a crash', async () => {
+    const settings = { PARLEY_BACKUP_TO: to };
+    await server.stop();
+    await server.start(settings);
+    const bob = await MediaClient.signUp(server, 'bob');
+    for (const command of [
+      ['backup', 'to'],
+      ['user', 'disable', 'bob'],
+    ])
+      assert.equal((await kit.run(command, settings)).code, 0);
+    const disabledMs = Date.now();
+    await MediaClient.signUp(server, 'cyd');
+    const gauge = 'parley_revocations_complete_timestamp_seconds';
+    await waitFor(
+      async () => 1000 * (await fetchMetric(server.url, gauge)) > disabledMs,
+      'the copy',
+    );
+    await server.killAll();
+    renameSync(server.dataDir, `${server.dataDir}-crashed`);
+    const { code, output } = await kit.run(['restore'], settings);
+    assert.equal(code, 0, output);
+    assert.match(output, /account disabled \(1\)[^]*log is complete up to/);
+    await server.start();
+    assert.ok([401, 403].includes(Number((await bob.request('GET /v1/users/me')).status)));
   });
 
   it('report problems with instructions for fixing them', async () => {

@@ -191,17 +191,25 @@ describe('backups of a running server', () => {
     for (const sequence of sequences) await ana.requestOk(`DELETE ${path}/${String(sequence)}`);
     assert.equal((await kit.run(['user', 'disable', 'bob'])).code, 0);
     await server.stop();
-    const recover = async (...flags: string[]): Promise<string> => {
+    const putBack = (): void => {
       rmSync(server.dataDir, { recursive: true });
       cpSync(copy, server.dataDir, { recursive: true });
+    };
+    const recover = async (...flags: string[]): Promise<string> => {
       const { code, output } = await kit.run(['recover', ...flags], settings);
       assert.equal(code, 0, output);
       return output;
     };
+    putBack();
+    // A machine that is restored from a snapshot starts the server before the operator can run the command.
+    await server.start();
+    await server.stop();
     const report = await recover();
     assert.match(report, /account disabled \(1\)\n.* bob \(usr_[^]*log is complete up to/);
     const id = new RegExp(`(\\w{16})  .*sequence ${String(sequences[1])}\\b`).exec(report)?.[1];
-    await recover('--undo', id ?? assert.fail(report));
+    putBack();
+    for (let i = 0; i < 2; i++)
+      assert.match(await recover('--undo', id ?? assert.fail(report)), /Undid 1 later/);
     await server.start();
     assert.deepEqual((await texts(ana)).toSorted(), ['four', 'mistake', 'one', 'two']);
     await assert.rejects(texts(bob), /SESSION_REVOKED|ACCOUNT_SUSPENDED/);
