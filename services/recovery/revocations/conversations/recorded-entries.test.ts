@@ -8,11 +8,11 @@ import { toRevocations } from './conversation-entries.ts';
 import { omitRecordedEntries } from './recorded-entries.ts';
 
 describe('the entries that a recovered store needs', () => {
-  it("begin with each conversation's first entry that the store has not recorded", async () => {
+  it('begin with the first entry for each user that the store has not recorded', async () => {
     const records = ['a', 'b', 'b', 'a', 'b', 'c'].map(
-      (conversationId, i): AccessRecord => ({
-        ...{ conversationId, createTimeMs: 0, epoch: 1, index: i + 1, timeMs: i + 1 },
-        changes: [{ kind: 'member.banned' }],
+      (userId, i): AccessRecord => ({
+        ...{ conversationId: 'group', createTimeMs: 0, epoch: 1, index: i + 1, timeMs: i + 1 },
+        changes: [{ kind: 'member.banned', userId }],
       }),
     );
     const entries = records.flatMap(toRevocations).map((entry) => ({

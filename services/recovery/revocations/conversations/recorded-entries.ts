@@ -6,8 +6,8 @@ import { type AccessReaderOptions, readRecords } from './access-reader.ts';
 import { toRevocations } from './conversation-entries.ts';
 
 /**
- * Returns each conversation's entries from the first one that the store lacks. The later ones stay, because they may
- * cancel it. `entries` and the result are oldest first.
+ * Returns the entries that the store has not recorded, and the later ones for the same user or the same conversation's
+ * rules, which may cancel them. `entries` and the result are oldest first.
  */
 export async function omitRecordedEntries(
   source: Pick<AccessReaderOptions, 'broker'>,
@@ -24,9 +24,10 @@ export async function omitRecordedEntries(
       // The replay reports the entries of an unavailable shard.
       if (!(error instanceof ParleyError)) throw error;
     }
-  const outdated = new Set<string | undefined>();
-  return entries.filter(({ id, subject: { conversationId } }) => {
-    if (missingIds.has(id)) outdated.add(conversationId);
-    return outdated.has(conversationId);
+  const outdated = new Set<string>();
+  return entries.filter(({ id, subject: { conversationId, userId, sequence } }) => {
+    const subject = [conversationId, userId, sequence].join();
+    if (missingIds.has(id)) outdated.add(subject);
+    return outdated.has(subject);
   });
 }
