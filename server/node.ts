@@ -99,6 +99,7 @@ import type { ConversationFinder } from '../services/indexes/queries/contract.ts
 import { isDependencyLost } from '../platform/system/dependency-state.ts';
 import { DependencyWatch } from './monitoring/dependency-watch.ts';
 import { listRevokedSessions } from '../services/recovery/revocations/accounts/revoked-sessions.ts';
+import { setLeaseHolder } from '../platform/jobs/lease-records.ts';
 
 export interface NodeOptions {
   readonly config: Config;
@@ -274,6 +275,7 @@ export class ParleyNode {
     const store = hasRole(config, 'broker') ? this.#spawnStore(keyFile, cluster) : undefined;
     await store?.open();
     data.claim();
+    setLeaseHolder(`node ${config.nodeId} of ${formatIdentity(cluster)} in epoch ${cluster.epoch}`);
     if (store !== undefined) await links?.startCheckpoints();
     saveFeatureLevel(data.path, cluster, wrap);
     this.#cluster = cluster;

@@ -66,6 +66,7 @@ const NODE = {
     },
     'parley_consumers.positions': { ...derived('noUserIds'), hasShardRows: true },
     'parley_consumers.workers': temporary('noUserIds'),
+    job_leases: temporary('noUserIds'),
     table_walks: temporary('noUserIds'),
     losses: durable(
       async () => (await import('./recovery/inventory/restore.ts')).LOSSES_RULE,

@@ -96,7 +96,7 @@ const CLIENT_CYCLES = splitWords({
 /** A table belongs to the folder that declares it. The list of services declares these tables for their owners. */
 const NODE_TABLES = splitWords({
   'platform/config': 'live_settings',
-  'platform/jobs': 'table_walks',
+  'platform/jobs': 'job_leases table_walks',
   'platform/journal': 'parley_consumers.positions parley_consumers.workers',
   'services/recovery': 'losses write_counters',
   'services/upgrades': 'backfills',

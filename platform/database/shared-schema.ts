@@ -70,6 +70,7 @@ import { RESTORED_SESSIONS } from './migrations/0059-restored-sessions.ts';
 import { AUDIT_RELATED } from './migrations/0082-audit-related.ts';
 import { REVOCATIONS } from './migrations/0083-revocations.ts';
 import { REVOCATION_TRIGGERS } from './migrations/0084-revocation-triggers.ts';
+import { JOB_LEASES } from './migrations/0085-job-leases.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -142,4 +143,5 @@ export const MIGRATIONS: readonly Migration[] = [
   AUDIT_RELATED,
   REVOCATIONS,
   REVOCATION_TRIGGERS,
+  JOB_LEASES,
 ];

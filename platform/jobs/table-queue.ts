@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { type Database, type Row, UniqueViolation, type Value } from '../database/database.ts';
 import { readText } from '../database/rows.ts';
 import { buildLeaseEnd, LeaseLostError } from './lease.ts';
+import { recordLeases } from './lease-records.ts';
 import type { Queue } from './queue-job.ts';
 
 /** The texts are SQL. A due row has the alias `d`, and the row that is being updated has the alias `i`. */
@@ -59,7 +60,7 @@ export function createTableQueue<Item>(
   const claim = `update ${table} i set ${queue.lease.column} = ${buildLeaseTime(queue)}${onClaim ? `, ${onClaim}` : ''}
     where (${key.join()}) = (select ${key.join()} from ${table} d
       where ${matchValues(key, 0)} and (${isDue}) for no key update skip locked)
-    returning ${columns}, ${buildToken(queue)} as lease_token`;
+    returning ${columns}, ${buildToken(queue)} as lease_token, ${queue.lease.column} as lease_time`;
   return {
     async findDue(skipped, blocking) {
       const prefixes = blocking.flatMap((one) => /^.*\//.exec(one) ?? []);
@@ -67,11 +68,13 @@ export function createTableQueue<Item>(
     },
     async claim(itemKey) {
       const ids = itemKey.split('/');
-      const [row] = await query(claim, ids).catch((thrown: unknown) => {
-        // Another node has claimed an item that excludes this one.
-        if (thrown instanceof UniqueViolation) return [];
-        throw thrown;
-      });
+      const [row] = await query(recordLeases(claim, { table, ...queue.lease }), ids).catch(
+        (thrown: unknown) => {
+          // Another node has claimed an item that excludes this one.
+          if (thrown instanceof UniqueViolation) return [];
+          throw thrown;
+        },
+      );
       if (row === undefined) return undefined;
       const lease = new RowLease(query, queue, ids, readText(row, 'lease_token'));
       return { item: await decode(row, lease), lease: queue.lease.isFixed ? undefined : lease };
@@ -106,7 +109,7 @@ class RowLease {
     return this.#serialize(async () => {
       const [next = {}] = await this.#query(text, []);
       this.#tokens = [...this.#tokens, readText(next, 'token')];
-      this.#tokens = [await this.#write(`${column} = $1`, [readText(next, 'time')])];
+      this.#tokens = [await this.#write(`${column} = $1`, [readText(next, 'time')], true)];
     });
   }
 
@@ -133,14 +136,17 @@ class RowLease {
   }
 
   /** Returns the row's token after the write. */
-  async #write(assignments: string, values: readonly Value[]): Promise<string> {
+  async #write(assignments: string, values: readonly Value[], isRenewal = false): Promise<string> {
     const { table, key, lease } = this.#queue;
     const token = buildToken(this.#queue);
     const all = [...values, ...this.#ids, this.#tokens];
     const text = `update ${table} i set ${assignments}
       where ${matchValues(key, values.length)} and ${token} = any($${all.length}) and ${lease.isValid ?? 'true'}
-      returning coalesce(${token}, '') as token`;
-    const [row] = await this.#query(text, all);
+      returning coalesce(${token}, '') as token, ${lease.column} as lease_time`;
+    const [row] = await this.#query(
+      isRenewal ? recordLeases(text, { table, ...lease }) : text,
+      all,
+    );
     if (row === undefined) throw new LeaseLostError('another worker has taken over the item');
     return readText(row, 'token');
   }

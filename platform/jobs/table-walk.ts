@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import type { Database, Statement } from '../database/database.ts';
 import { buildExpiryCheck } from '../database/lease-expiry.ts';
 import { readText } from '../database/rows.ts';
+import { recordLeases } from './lease-records.ts';
 
 export interface WalkPage {
   /** The page's last key, or undefined if the page is the table's last. */
@@ -57,14 +58,13 @@ export class TableWalk {
   constructor(options: TableWalkOptions) {
     const leaseMs = LEASE_INTERVALS * options.everyMs;
     this.#options = options;
-    this.#claim = {
-      name: `table_walks_claim_${leaseMs}`,
-      text: `insert into table_walks as w (name, holder, held_until, position)
+    const claim = `insert into table_walks as w (name, holder, held_until, position)
         values ($1, $2, now() + interval '${leaseMs} ms', '${WALK_START}')
         on conflict (name) do update set holder = excluded.holder, held_until = excluded.held_until
           where w.holder = excluded.holder or ${buildExpiryCheck('w.held_until', leaseMs)}
-        returning position, counts`,
-    };
+        returning position, counts, held_until as lease_time`;
+    const lease = { table: 'table_walks', column: 'held_until', durationMs: leaseMs };
+    this.#claim = { name: `table_walks_claim_${leaseMs}`, text: recordLeases(claim, lease) };
   }
 
   /** Visits at most one page. Returns the wait before the next page, or undefined if the job can wait for its interval. */

@@ -9,6 +9,8 @@ export interface TableRules {
   readonly keepsSession?: (session: string) => string;
   /** Returns an update that moves the rows of the sessions that an SSO lock ended to the user's new session. */
   readonly moveSessions?: (move: SessionMove) => string;
+  /** An indexed SQL condition that every leased row meets. Declare it if the table's lease column has no index. */
+  readonly leasedRows?: string;
   readonly onErasure?: ErasureSteps;
 }
 

@@ -79,6 +79,7 @@ import { runEach } from '../../platform/jobs/run-each.ts';
 import type { AdminAccounts } from '../../admin/contract.ts';
 import type { SessionOutageOptions } from '../../services/accounts/identity/sessions/sessions.ts';
 import { TABLES } from '../../services/service-list.ts';
+import { endAbandonedLeases } from '../../platform/jobs/lease-records.ts';
 
 export interface AccountsOptions extends SessionOutageOptions {
   readonly config: Config;
@@ -162,6 +163,11 @@ export async function startAccounts(
     });
     const opened = stores;
     await opened.start();
+    await endAbandonedLeases(opened.database, TABLES).catch((thrown: unknown) =>
+      log.warn('interrupted jobs resume only when their leases expire', {
+        cause: toParleyError(thrown).message,
+      }),
+    );
     await options.applications.open(opened.applications);
     options.audit.start(opened.audit);
     const { passwordThreads } = getPoolSizes(readNodeShare(config));

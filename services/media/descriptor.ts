@@ -18,6 +18,7 @@ export const MEDIA = {
     media: {
       ...durable(async () => (await import('./restore.ts')).MEDIA_RULE, 'exported', 'retained'),
       revocations: REVOCATIONS,
+      leasedRows: "state = 'processing'",
       rekey: async () => (await import('./rekey.ts')).MEDIA_REKEY,
     },
     media_uses: durable(

@@ -21,6 +21,7 @@ import type { Part } from './ports.ts';
 import type { TimePosition } from '../../core/paging/time-pages.ts';
 import type { StorageLimits } from './storage-limits.ts';
 import { buildUnreferenced, type DeclaredTables } from '../../platform/service/table-rules.ts';
+import { recordLeases } from '../../platform/jobs/lease-records.ts';
 
 export type MediaState = 'uploading' | 'processing' | 'ready' | 'failed' | 'gone';
 
@@ -203,7 +204,7 @@ const SQL = {
     `update media_uses set check_at = ${fromNow('$1')} where (media_id, conversation_id, named_by) in (
        select media_id, conversation_id, named_by from media_uses where check_at <= now()
        order by check_at limit ${CLAIMED_AT_ONCE} for update skip locked)
-     returning ${USE_COLUMNS}`,
+     returning ${USE_COLUMNS}, check_at as lease_time`,
   ),
   dropUse: write(
     'media_drop_use',
@@ -521,7 +522,9 @@ export class MediaTables {
 
   /** Returns the references that are due to be checked. They are not returned to any other caller for `leaseMs`. */
   async claimDue(leaseMs: number): Promise<readonly ReferenceRow[]> {
-    return (await this.#database.query(SQL.due, [leaseMs])).map(toReferenceRow);
+    const lease = { table: 'media_uses', column: 'check_at', durationMs: leaseMs };
+    const claim = { ...SQL.due, text: recordLeases(SQL.due.text, lease) };
+    return (await this.#database.query(claim, [leaseMs])).map(toReferenceRow);
   }
 
   async dropReference(use: ReferenceRow): Promise<void> {

@@ -24,10 +24,12 @@ import {
   IS_SUSPENDED,
   IS_USABLE,
   LEASE_END,
+  MAIL_LEASE,
   toOptionalUuid,
   type InviteEmail,
 } from './pg-invite-queue.ts';
 import { CONTEXTS } from '../cipher-contexts.ts';
+import { buildLeaseRecords, recordLeases } from '../../../../platform/jobs/lease-records.ts';
 
 /** See `Claim` in claims.proto. */
 export interface ClaimRecord {
@@ -191,7 +193,7 @@ const FIND_RECIPIENT: Statement = {
   isRead: true,
 };
 /** Replaces a failed, suspended or expired email, and keeps a queued one. The insert reads `pruned`, so that the delete runs first. */
-const ENQUEUE: Statement = {
+const buildEnqueue = (): Statement => ({
   name: 'claims_enqueue',
   text: `with target as (update account_claims c set mail_due_at = null, mail_error = ''
       where user_id = $1 and encrypted_email = $5 and ${IS_ADDRESSABLE} and ${buildCreatorCheck('$4')}
@@ -205,15 +207,16 @@ const ENQUEUE: Statement = {
         encrypted_content, mail_due_at, mail_deferrals, mail_error, mail_explanation, expires_at)
       select $2, 1, 1, $3, $4, user_id, true, $6, case when $8::boolean then ${LEASE_END} else now() end, 0, '', '', ${EXPIRY}
       from target, (select count(*) from pruned) p
-      on conflict (user_id) where mail_due_at is not null do nothing returning 1)
+      on conflict (user_id) where mail_due_at is not null do nothing
+      returning case when $8 then mail_due_at end as lease_time)${buildLeaseRecords('stored', MAIL_LEASE)}
     select from target where not $8 or exists (select from stored)`,
-};
+});
 /** If this node fails, the entry becomes due again. */
 const TAKE_OLD_ENTRY: Statement = {
   name: 'claims_take_queued',
   text: `update account_claims c set mail_due_at = case when ${IS_ADDRESSABLE} then ${LEASE_END} end
     where user_id = (select user_id from ${DUE_IN_OLD_QUEUE} order by mail_due_at limit 1 for update skip locked)
-    returning user_id, mail_language, mail_workspace`,
+    returning user_id, mail_language, mail_workspace, mail_due_at as lease_time`,
 };
 const CONFIRM: Statement = {
   name: 'claims_confirm',
@@ -337,12 +340,13 @@ export class PgClaims {
       new Date(mailedBeforeMs),
       isLeased,
     ];
-    return (await this.#database.query(ENQUEUE, values)).length === 1;
+    return (await this.#database.query(buildEnqueue(), values)).length === 1;
   }
 
   /** Leases an email that version 0.5.0 queued, or drops it if its user can no longer be invited. */
   async takeOldEntry(): Promise<OldQueueEntry | undefined> {
-    const [row] = await this.#database.query(TAKE_OLD_ENTRY, []);
+    const text = recordLeases(TAKE_OLD_ENTRY.text, { ...MAIL_LEASE, table: 'account_claims' });
+    const [row] = await this.#database.query({ ...TAKE_OLD_ENTRY, text }, []);
     if (row === undefined) return undefined;
     return {
       userId: readUserId(row),

@@ -10,6 +10,7 @@ import { readBytes, readNumber, readText, toUuid } from '../../../../platform/da
 import { buildAccountState } from '../users/account-state.ts';
 import { normalizeEmail, type Email, type MailError } from '../sign-in/email.ts';
 import { CONTEXTS } from '../cipher-contexts.ts';
+import { type LeaseColumn, recordLeases } from '../../../../platform/jobs/lease-records.ts';
 
 export interface InviteTerms {
   /** The admin whose account the link ends with. Undefined for the command line and for service tokens. */
@@ -55,7 +56,12 @@ export interface InviteDelivery {
 
 export const QUEUED_INVITES_MAX = 500;
 /** Longer than an SMTP session can take. */
-export const LEASE_END = `now() + interval '30 s'`;
+export const MAIL_LEASE: LeaseColumn = {
+  table: 'signup_codes',
+  column: 'mail_due_at',
+  durationMs: 30_000,
+};
+export const LEASE_END: string = `now() + interval '${MAIL_LEASE.durationMs} ms'`;
 /** An email that the mail server defers is retried this often, 15 minutes apart, and then daily. */
 const DEFERRALS_MAX = 4;
 /** A mail server defers an email forever if its domain does not exist, so the daily retries end after 30 days. */
@@ -121,7 +127,7 @@ const TAKE: Statement = {
   text: `update signup_codes s set mail_due_at = ${LEASE_END}
     where code_hash = (select code_hash from ${DUE_INVITES}
       order by (user_id is null) = $1, mail_due_at limit 1 for update skip locked)
-    returning code_hash, encrypted_content, user_id is not null as is_claim,
+    returning code_hash, encrypted_content, user_id is not null as is_claim, mail_due_at as lease_time,
       user_id is null or ${buildClaimableCheck('s.user_id')} as is_wanted`,
 };
 /** The email contains the code, so it is kept only for a retry. After an outage, it goes to the back of the queue. */
@@ -218,8 +224,9 @@ export class PgInviteQueue {
   async takeQueued(
     prefersImported: boolean,
   ): Promise<(InviteEmail & { readonly isClaim: boolean }) | undefined> {
+    const take = { ...TAKE, text: recordLeases(TAKE.text, MAIL_LEASE) };
     for (;;) {
-      const [row] = await this.#database.query(TAKE, [prefersImported]);
+      const [row] = await this.#database.query(take, [prefersImported]);
       if (row === undefined) return undefined;
       const codeHash = readBytes(row, 'code_hash');
       const content = readBytes(row, 'encrypted_content');

@@ -4,6 +4,7 @@
  */
 import type { Database, Statement, Value } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
+import { recordLeases } from '../../../../platform/jobs/lease-records.ts';
 
 export interface KeyedRequest {
   readonly caller: string;
@@ -25,7 +26,12 @@ export type KeyClaim =
 /** Responses contain profiles, which must not outlast an erasure for long. */
 const RETENTION = "interval '1 hour'";
 /** After this time, a retry takes over from an attempt that never finished. */
-const LEASE = "interval '1 minute'";
+const LEASE = {
+  table: 'keyed_requests',
+  column: 'claimed_at',
+  durationMs: 60_000,
+  isStartTime: true,
+};
 const ROW = 'caller = $1 and method = $2 and request_key = $3';
 /** Identifies an attempt, so that an attempt that lost its lease cannot change the row. */
 const ATTEMPT = 'extract(epoch from claimed_at)::text';
@@ -35,8 +41,8 @@ const CLAIM: Statement = {
     values ($1, $2, $3, $4, now())
     on conflict (caller, method, request_key) do update
       set request_hash = excluded.request_hash, result = null, claimed_at = now()
-      where r.claimed_at < now() - case when r.result is null then ${LEASE} else ${RETENTION} end
-    returning ${ATTEMPT} as attempt`,
+      where r.claimed_at < now() - case when r.result is null then interval '${LEASE.durationMs} ms' else ${RETENTION} end
+    returning ${ATTEMPT} as attempt, claimed_at as lease_time`,
 };
 const FIND: Statement = {
   name: 'keyed_requests_find',
@@ -74,7 +80,8 @@ export class PgKeyedRequests {
     const id = [caller, method, this.#cipher.hash('idempotency key', key).toString('hex')];
     const requestHash = this.#cipher.hash('keyed request', fingerprint).toString('hex');
     const place = `keyed request ${id.join(' ')}`;
-    const [claimed] = await this.#database.query(CLAIM, [...id, requestHash]);
+    const claim = { ...CLAIM, text: recordLeases(CLAIM.text, LEASE) };
+    const [claimed] = await this.#database.query(claim, [...id, requestHash]);
     if (claimed !== undefined) {
       const attempt: Value[] = [...id, String(claimed['attempt'])];
       return {
