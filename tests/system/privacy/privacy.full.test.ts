@@ -318,4 +318,22 @@ describe('privacy', () => {
     await parley('user', 'disable', 'hal');
     assert.equal(await fetchStatus(own), 401);
   });
+
+  it('resumes an erasure after a kill without waiting for its lease', async () => {
+    const ivy = await signUp('ivy');
+    const own = `erasures where user_id = '${encodeUuid(decodeId('usr', ivy.userId) ?? assert.fail())}'`;
+    const has = async (condition: string): Promise<boolean> =>
+      (await sql(`select from ${own} and ${condition}`)).length > 0;
+    // The erasure cannot finish its first stage until PostgreSQL restarts.
+    await sql(`create function stall() returns trigger language plpgsql as $$ begin
+        perform pg_sleep(600) where pg_postmaster_start_time() < '${new Date().toISOString()}'; return new; end $$;
+      create trigger stall before update of stage on erasures for each row
+        when (old.stage = 'chats') execute function stall()`);
+    await call('DELETE /v1/users/me', ivy, { password: PASSWORD, messages: 'delete' });
+    await waitFor(() => has(`due_at > now() + interval '4 minutes'`), 'the lease');
+    await server.killAll();
+    await server.start();
+    await waitFor(() => has(`stage <> 'chats'`), 'the erasure to resume');
+    await sql('drop function stall cascade');
+  });
 });
