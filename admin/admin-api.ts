@@ -17,8 +17,14 @@ import { formatSystemUser } from './operator-name.ts';
 import { OperatorAuthorizer } from './operator-authorizer.ts';
 import { SetupService } from './setup-service.ts';
 import { getRunningStatus, type NodeState } from './server-status.ts';
-import { sumFileBytes, type StorageScope } from '../services/media/storage-usage.ts';
+import {
+  sumFileBytes,
+  sumStoredBytes,
+  type StorageScope,
+} from '../services/media/storage-usage.ts';
 import type { AdminAccounts, AdminSettings } from './contract.ts';
+import { getFileDirectory } from '../platform/config/media-settings.ts';
+import { DiskUsageCache } from '../platform/system/disk-usage.ts';
 
 interface AdminApiOptions
   extends Required<Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'>> {
@@ -48,6 +54,14 @@ export class AdminApi implements OperatorPort {
       this.#requireAccounts().administration;
     const sumFiles = async (scope: StorageScope): Promise<number> =>
       sumFileBytes(this.#requireAccounts().database, scope);
+    const files = {
+      path: getFileDirectory(config),
+      sumBytes: async () => sumStoredBytes(this.#requireAccounts().database),
+    };
+    // With S3, the directory can hold only leftovers.
+    const recorded = config.mediaS3Url.isEmpty() ? files : undefined;
+    const disk = new DiskUsageCache(config.dataDir, REAL_CLOCK, recorded);
+    const storage = { disk, sumFileBytes: () => sumFiles('server') };
     this.setup = new SetupService({
       ...options,
       accounts: () => this.#requireAccounts(),
@@ -63,8 +77,7 @@ export class AdminApi implements OperatorPort {
           reload: () => options.settings.reload(),
           clock: REAL_CLOCK,
         },
-        status: async () =>
-          getRunningStatus(config, await options.state(), cluster, () => sumFiles('server')),
+        status: async () => getRunningStatus(config, await options.state(), cluster, storage),
         sumFileBytes: sumFiles,
         cluster,
         members,

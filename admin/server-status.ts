@@ -8,7 +8,7 @@ import type { Config } from '../platform/config/config-table.ts';
 import { findOwnerPid } from '../platform/data-directory/data-directory.ts';
 import { readProgramVersion } from '../platform/system/version.ts';
 import type { ClusterHandlers } from './admin-service.ts';
-import { measureDiskUsage } from '../platform/system/disk-usage.ts';
+import { type DiskUsageCache, measureDiskUsage } from '../platform/system/disk-usage.ts';
 import { clusterHint, listNodeDirectories } from './local-nodes.ts';
 
 export interface WebSocketState {
@@ -42,15 +42,15 @@ export async function getRunningStatus(
   config: Config,
   { addresses, administration, webSockets: _webSockets, ...state }: NodeState,
   { getCluster }: Pick<ClusterHandlers, 'getCluster'>,
-  sumFileBytes: () => Promise<number>,
+  storage: { readonly disk: DiskUsageCache; readonly sumFileBytes: () => Promise<number> },
 ): Promise<Fields<ServerStatus>> {
   const { dataDir } = config;
   const [disk, users, { nodes }, storageUsedBytes] = await Promise.all([
-    measureDiskUsage(dataDir),
+    storage.disk.measure(),
     // If PostgreSQL is unavailable, just leave out the user count.
     administration?.countUsers().catch(() => undefined),
     config.clusterNodes.length === 0 ? { nodes: [] } : getCluster({}),
-    sumFileBytes().catch(() => undefined),
+    storage.sumFileBytes().catch(() => undefined),
   ]);
   return {
     running: true,

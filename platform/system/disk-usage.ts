@@ -1,5 +1,6 @@
 /** Measures a directory's disk usage and the free space on its disk. */
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import type { Clock } from '../../core/clock.ts';
 import { toDiskSpace } from '../../core/disk-space.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { Drive } from './drives.ts';
@@ -10,6 +11,43 @@ const BLOCK_BYTES = 512;
 interface DiskUsage {
   readonly usedBytes: number;
   readonly freeBytes: number;
+}
+
+/** A directory whose size is known without examining its files. */
+interface RecordedDirectory {
+  readonly path: string;
+  /** If this rejects, the files are examined. */
+  readonly sumBytes: () => Promise<number>;
+}
+
+const CACHE_MS = 60_000;
+
+/** Reuses a directory's size for a minute. The free space is always current. */
+export class DiskUsageCache {
+  readonly #folder: string;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #recorded: RecordedDirectory | undefined;
+  #usedBytes: Promise<number> | undefined;
+  #expiryMs = Infinity;
+
+  constructor(folder: string, clock: Pick<Clock, 'monotonicMs'>, recorded?: RecordedDirectory) {
+    this.#folder = resolve(folder);
+    this.#clock = clock;
+    this.#recorded = recorded && { ...recorded, path: resolve(recorded.path) };
+  }
+
+  async measure(): Promise<DiskUsage> {
+    const { freeBytes } = await getDiskSpace(this.#folder);
+    if (this.#clock.monotonicMs() >= this.#expiryMs) this.#usedBytes = undefined;
+    return { usedBytes: await (this.#usedBytes ??= this.#measureUsed()), freeBytes };
+  }
+
+  async #measureUsed(): Promise<number> {
+    this.#expiryMs = Infinity;
+    const bytes = await measureDirectory(this.#folder, this.#recorded);
+    this.#expiryMs = this.#clock.monotonicMs() + CACHE_MS;
+    return bytes;
+  }
 }
 
 /** Skips files that disappear during the scan or that the current OS user cannot read. */
@@ -39,13 +77,14 @@ export async function getDiskSpace(folder: string): Promise<{
   }
 }
 
-async function measureDirectory(folder: string): Promise<number> {
+async function measureDirectory(folder: string, recorded?: RecordedDirectory): Promise<number> {
+  if (folder === recorded?.path) return recorded.sumBytes().catch(() => measureDirectory(folder));
   let bytes = 0;
   const drive = new Drive(folder, { isLocal: true });
   const entries = await drive.readdir(folder).catch(() => []);
   for (const entry of entries) {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) bytes += await measureDirectory(path);
+    if (entry.isDirectory()) bytes += await measureDirectory(path, recorded);
     else
       bytes += await drive.lstat(path).then(
         ({ blocks }) => blocks * BLOCK_BYTES,

@@ -1,4 +1,4 @@
-/** Adds up the sizes of uploads, including unfinished ones. Renditions do not count. */
+/** Adds up the sizes of uploads, including unfinished ones. Renditions do not count toward quotas. */
 import {
   BUILT_IN,
   getApplicationOfId,
@@ -66,6 +66,15 @@ export async function sumFileBytes(
     { name: 'media_usage', text, isRead: true, isReplanned: true },
     [new Date(fromMs), untilMs === undefined ? 'infinity' : new Date(untilMs)],
   );
+  return readNumber(row, 'used');
+}
+
+/** Estimates the size of the file store: finished uploads and their renditions. */
+export async function sumStoredBytes(database: Pick<Database, 'query'>): Promise<number> {
+  const text = `select coalesce(sum(size_bytes + case when renditions = '[]' then 0 else
+      (select sum((one ->> 'sizeBytes')::bigint) from json_array_elements(renditions::json) one) end), 0)::bigint as used
+    from media where state <> 'uploading'`;
+  const [row = {}] = await database.query({ name: 'media_stored_bytes', text, isRead: true }, []);
   return readNumber(row, 'used');
 }
 
