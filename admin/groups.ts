@@ -2,18 +2,19 @@
 import { BUILT_IN } from '../core/rules/application.ts';
 import type { Clock } from '../core/clock.ts';
 import { hex } from '../core/bytes.ts';
-import { ParleyError, fieldError } from '../core/errors.ts';
-import { encodeId, parseId, splitRawIds } from '../core/ids.ts';
+import { ParleyError, fieldError, ignoreReason } from '../core/errors.ts';
+import { parseId, splitRawIds } from '../core/ids.ts';
 import { countShards, type ShardCount } from '../core/shard-count.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/groups_pb.ts';
+import type { DetailsAnswer } from '../proto/gen/parley/broker/v1/link_pb.ts';
+import { getSettingsKey } from '../broker/placement/shard-settings.ts';
 import type { Conversation } from '../proto/gen/parley/v1/types_pb.ts';
 import type { ApplicationDirectory } from '../services/accounts/applications/contract.ts';
-import type { IdentityService } from '../services/accounts/identity/identity.ts';
 import { foldName } from '../services/accounts/identity/text-rules.ts';
 import type { BrokerClient } from '../platform/broker-client/broker-client.ts';
-import { ANONYMOUS_CALLER } from '../services/accounts/identity/nobody.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import { type MemberSources, readMemberPage } from './group-members.ts';
 import { countMessages } from './message-count.ts';
 
 export interface GroupHandlers extends Pick<AdminHandlers, 'listGroups' | 'getGroup'> {
@@ -21,30 +22,25 @@ export interface GroupHandlers extends Pick<AdminHandlers, 'listGroups' | 'getGr
   getNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>>;
 }
 
-interface GroupServiceOptions {
-  readonly broker: Pick<BrokerClient, 'journal' | 'readDetails' | 'pages'>;
+interface GroupServiceOptions extends MemberSources {
+  readonly broker: Pick<BrokerClient, 'journal' | 'readDetails' | 'pages' | 'query'>;
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly shards: ShardCount;
-  readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly clock: Clock;
-}
-
-interface GroupDetails {
-  readonly group: Fields<pb.Group>;
-  readonly members: readonly Plain<pb.GroupMember>[];
 }
 
 const PAGE = 50;
 const PAGE_MAX = 500;
 const PAGE_MS = 500;
 const AT_ONCE = 64;
-const USERS_AT_ONCE = 200;
 /** A sequence number past the end of any log, because we only need the conversation and not its messages. */
 const BEHIND_ALL = 2 ** 40;
+const WITHOUT_ROWS = { through: BEHIND_ALL, changesThrough: BEHIND_ALL };
+const NOT_SCANNED = Number.MAX_SAFE_INTEGER;
 
 /**
- * A cursor for the listing, which first scans a shard's stored conversations and then those that have changed since
- * they were stored.
+ * A cursor for the listing. If a shard has no index of its groups, the listing first scans its stored conversations and
+ * then those that have changed since they were stored.
  */
 interface ListCursor {
   readonly shard: number;
@@ -53,6 +49,8 @@ interface ListCursor {
   /** The last conversation scanned, or undefined once all stored conversations have been scanned. */
   readonly after: Uint8Array | undefined;
 }
+
+type Batch = readonly [ids: readonly Uint8Array[], next: ListCursor];
 
 export class GroupService implements GroupHandlers {
   readonly #options: GroupServiceOptions;
@@ -65,52 +63,35 @@ export class GroupService implements GroupHandlers {
     const { clock, shards } = this.#options;
     const wanted = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE;
     const untilMs = clock.monotonicMs() + PAGE_MS;
+    const folded = foldName(search);
     const groups: Fields<pb.Group>[] = [];
     let cursor: ListCursor | undefined = parseCursor(after);
     while (cursor !== undefined && groups.length < wanted && clock.monotonicMs() < untilMs) {
-      const [ids, next]: readonly [readonly Uint8Array[], ListCursor] = await this.#listIds(cursor);
-      groups.push(...(await this.#loadGroups(ids, foldName(search))));
+      const [ids, next]: Batch =
+        (await this.#searchIndex(cursor, folded, wanted - groups.length)) ??
+        (await this.#listIds(cursor));
+      groups.push(...(await this.#loadGroups(ids, folded)));
       cursor = next.shard < countShards(shards) ? next : undefined;
     }
     return { groups, next: cursor === undefined ? '' : formatCursor(cursor) };
   };
 
-  readonly getGroup = async ({
-    conversationId = '',
-    countMessages: isCounted,
-    allowDirect,
-  }: Partial<Plain<pb.GetGroupRequest>>): Promise<GroupDetails> => {
-    const raw = parseId('cnv', conversationId, 'conversationId');
-    const found = await this.#options.broker.journal.readState(raw, {
-      through: 0,
-      changesThrough: 0,
-    });
+  readonly getGroup: GroupHandlers['getGroup'] = async (request) => {
+    const { broker, clock } = this.#options;
+    const { allowDirect, memberSearch: search, memberLimit: limit, countLimit } = request;
+    const raw = parseId('cnv', request.conversationId, 'conversationId');
+    const found = await broker.journal.readState(raw, WITHOUT_ROWS);
     if (found?.conversation === undefined || (found.conversation.kind !== 'group' && !allowDirect))
       throw new ParleyError(
         'CONVERSATION_UNKNOWN',
         allowDirect ? 'conversation not found: check the ID' : 'group not found',
       );
-    const ids = found.members.map(({ user }) => encodeId('usr', user));
-    const names = new Map<
-      string,
-      { username?: string; displayName?: string; pictureMediaId?: string }
-    >();
-    for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
-      for (const user of await this.#options.identity.getUsers(
-        ANONYMOUS_CALLER,
-        ids.slice(i, i + USERS_AT_ONCE),
-      ))
-        names.set(user.userId, user);
-    const { broker, clock } = this.#options;
-    const range = { ...found.conversation, first: found.first };
+    const range = { ...found.conversation, first: found.first, countLimit };
     return {
-      ...(isCounted === true && (await countMessages({ pages: broker.pages, clock }, raw, range))),
-      group: (await this.#describeGroup(raw, found.conversation)).group,
-      members: found.members.map(({ role, joinTimeMs }, i) => {
-        const userId = ids[i] ?? '';
-        const { username = '', displayName = '', pictureMediaId = '' } = names.get(userId) ?? {};
-        return { userId, username, displayName, pictureMediaId, role, joinTimeMs };
-      }),
+      ...(await readMemberPage(this.#options, raw, { search, limit })),
+      ...(request.countMessages &&
+        (await countMessages({ pages: broker.pages, clock }, raw, range))),
+      group: this.#toGroup(found.conversation, await broker.readDetails(raw)),
     };
   };
 
@@ -119,11 +100,8 @@ export class GroupService implements GroupHandlers {
     const untilMs = clock.monotonicMs() + PAGE_MS;
     const names = new Map<string, string>();
     const readName = async (id: string): Promise<void> => {
-      const state = await broker.journal.readState(parseId('cnv', id, 'conversationId'), {
-        through: BEHIND_ALL,
-        changesThrough: BEHIND_ALL,
-      });
-      if (state?.conversation?.name) names.set(id, state.conversation.name);
+      const state = await broker.readDetails(parseId('cnv', id, 'conversationId'));
+      if (state.conversation?.name) names.set(id, state.conversation.name);
     };
     for (let i = 0; i < ids.length && clock.monotonicMs() < untilMs; i += AT_ONCE)
       await Promise.allSettled(ids.slice(i, i + AT_ONCE).map(readName));
@@ -131,11 +109,7 @@ export class GroupService implements GroupHandlers {
   }
 
   /** Returns the next batch of conversations and the cursor to continue from. */
-  async #listIds({
-    shard,
-    through,
-    after,
-  }: ListCursor): Promise<readonly [readonly Uint8Array[], ListCursor]> {
+  async #listIds({ shard, through, after }: ListCursor): Promise<Batch> {
     const journal = this.#options.broker.journal;
     if (after === undefined) {
       const changed = await journal.readChanges(shard, through);
@@ -152,33 +126,49 @@ export class GroupService implements GroupHandlers {
     return [ids, { ...place, after: ids.at(-1) }];
   }
 
+  /** Returns undefined if the shard has no index, because it has too many groups or its leader runs an older version. */
+  async #searchIndex(
+    cursor: ListCursor,
+    search: string,
+    limit: number,
+  ): Promise<Batch | undefined> {
+    const { shard, through, after } = cursor;
+    if (after === undefined || through !== NOT_SCANNED) return undefined;
+    const answer = await this.#options.broker
+      .query('Link.Groups', getSettingsKey(shard), { shard, search, after, limit })
+      .catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
+    if (answer === undefined || answer.unindexed) return undefined;
+    if (answer.loading) return [[], cursor];
+    const ids = splitRawIds(answer.conversations);
+    return [
+      ids,
+      ids.length < limit ? shardStartCursor(shard + 1) : { ...cursor, after: ids.at(-1) },
+    ];
+  }
+
   async #loadGroups(ids: readonly Uint8Array[], search: string): Promise<Fields<pb.Group>[]> {
+    const { broker } = this.#options;
     const found: Fields<pb.Group>[] = [];
     for (let i = 0; i < ids.length; i += AT_ONCE) {
       const requests = ids.slice(i, i + AT_ONCE).map(async (raw) => {
-        const answer = await this.#options.broker.journal.readState(raw, {
-          through: BEHIND_ALL,
-          changesThrough: BEHIND_ALL,
-        });
-        const conversation = answer?.conversation;
-        if (conversation?.kind !== 'group' || conversation.groupDm) return [];
-        if (!foldName(conversation.name).includes(search)) return [];
-        const { group, isDeleted } = await this.#describeGroup(raw, conversation);
-        return isDeleted && answer?.held !== true ? [] : [group];
+        const details = await broker.readDetails(raw).catch(ignoreReason('CONVERSATION_UNKNOWN'));
+        if (details?.conversation?.kind !== 'group' || details.conversation.groupDm) return [];
+        if (!foldName(details.conversation.name).includes(search)) return [];
+        if (details.deleted && (await broker.journal.readState(raw, WITHOUT_ROWS))?.held !== true)
+          return [];
+        return [this.#toGroup(details.conversation, details)];
       });
       found.push(...(await Promise.all(requests)).flat());
     }
     return found;
   }
 
-  async #describeGroup(
-    raw: Uint8Array,
+  #toGroup(
     conversation: Plain<Conversation>,
-  ): Promise<{ readonly group: Fields<pb.Group>; readonly isDeleted: boolean }> {
-    const { broker, applications } = this.#options;
-    const { application: id, key, deleted } = await broker.readDetails(raw);
-    const application = id === BUILT_IN ? '' : (applications.get(id)?.name ?? '');
-    return { group: { ...toGroup(conversation), application, key }, isDeleted: deleted };
+    { application: id, key }: Plain<DetailsAnswer>,
+  ): Fields<pb.Group> {
+    const application = id === BUILT_IN ? '' : (this.#options.applications.get(id)?.name ?? '');
+    return { ...toGroup(conversation), application, key };
   }
 }
 
@@ -199,7 +189,7 @@ function toGroup(conversation: Plain<Conversation>): Fields<pb.Group> {
 const PLACE = /^(\d{1,4})\.(\d{1,16})\.([0-9a-f]{32}|all|)$/;
 
 function shardStartCursor(shard: number): ListCursor {
-  return { shard, through: Number.MAX_SAFE_INTEGER, after: new Uint8Array(0) };
+  return { shard, through: NOT_SCANNED, after: new Uint8Array(0) };
 }
 
 function parseCursor(text: string): ListCursor {

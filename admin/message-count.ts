@@ -7,17 +7,26 @@ const PAGE = 200;
 const ROWS_MAX = 20_000;
 const MS_MAX = 2_000;
 
+interface CountedRange {
+  readonly first: number;
+  readonly head: number;
+  readonly epoch: number;
+  /** Lowers ROWS_MAX, unless it is 0. */
+  readonly countLimit: number;
+}
+
 /** Reads the rows from `first` to `head`. A long conversation gets a partial count. */
 export async function countMessages(
   { pages, clock }: { readonly pages: ConversationPages; readonly clock: Clock },
   raw: Uint8Array,
-  { first, head, epoch }: { readonly first: number; readonly head: number; readonly epoch: number },
+  { first, head, epoch, countLimit }: CountedRange,
 ): Promise<{ readonly messageCount: number; readonly messageCountPartial: boolean }> {
   const conversationId = encodeId('cnv', raw);
   const untilMs = clock.monotonicMs() + MS_MAX;
+  const rowsMax = countLimit > 0 ? Math.min(countLimit, ROWS_MAX) : ROWS_MAX;
   let messageCount = 0;
   let sequence = Math.max(0, first - 1);
-  while (sequence < head && sequence - first < ROWS_MAX && clock.monotonicMs() < untilMs) {
+  while (sequence < head && sequence - first < rowsMax && clock.monotonicMs() < untilMs) {
     const cursor = { epoch, sequence };
     const { rows } = await pages.rows(raw, { conversationId, cursor, limit: PAGE });
     messageCount += rows.filter(({ body }) => body?.message ?? body?.sealed?.countable).length;

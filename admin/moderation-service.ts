@@ -11,14 +11,13 @@ import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import type { ConversationStore } from '../services/backend/server-api/conversation-store.ts';
 import type { GroupMembers } from '../services/backend/server-api/group-members.ts';
 import type { MessageSender } from '../services/backend/server-api/message-sender.ts';
-import type { GroupService } from './groups.ts';
 import type { ChangeTarget } from '../services/backend/server-api/conversation-access.ts';
+import { listRoles } from './group-members.ts';
 
 interface ModerationDependencies {
   readonly store: ConversationStore;
   readonly members: GroupMembers;
   readonly sender: MessageSender;
-  readonly groups: GroupService;
 }
 
 export class ModerationService {
@@ -35,16 +34,16 @@ export class ModerationService {
   };
 
   readonly setGroupRole: AdminHandlers['setGroupRole'] = async (request) => {
-    const { store, groups } = this.#deps;
+    const { store } = this.#deps;
     const role = requireOneOf(request.role, ['owner', 'admin', 'member'] as const, 'role');
-    const { members } = await groups.getGroup(request);
+    const { raw, application } = await this.#findGroup(request);
+    const members = await listRoles(store, raw);
     const target = members.find(({ userId }) => userId === request.userId);
     if (target === undefined)
       throw new ParleyError(
         'NOT_A_MEMBER',
         'this user is not in the group: choose a current member',
       );
-    const { raw, application } = await this.#findGroup(request);
     const assign = (changed: typeof members, to: number): Promise<unknown> =>
       store.change(
         raw,

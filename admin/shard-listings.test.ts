@@ -67,9 +67,10 @@ for (const [event, trims] of [
 
     it('reaches the conversation and the end of the list of groups', async () => {
       const read: string[] = [];
-      const readState = async (raw: Uint8Array) => void read.push(hex(raw));
+      const readDetails = async (raw: Uint8Array) => void read.push(hex(raw));
+      const query = async () => ({ unindexed: true });
       const service = new GroupService({
-        broker: { journal: { ...(await createJournal(trims)), readState } },
+        broker: { journal: await createJournal(trims), readDetails, query },
         shards,
         clock: { monotonicMs: () => 0 },
       } as never);

@@ -55,6 +55,7 @@ export interface Queries {
   'Link.StopPreview': { request: broker_link.StopPreviewQuery; response: broker_link.StopPreviewAnswer };
   'Link.Trimmed': { request: broker_link.TrimmedQuery; response: broker_link.TrimmedAnswer };
   'Link.Access': { request: broker_link.AccessQuery; response: broker_link.AccessAnswer };
+  'Link.Groups': { request: broker_channel_link.GroupsQuery; response: broker_channel_link.GroupsAnswer };
 }
 
 export const QUERY_SCHEMAS: {
@@ -105,4 +106,5 @@ export const QUERY_SCHEMAS: {
   'Link.StopPreview': { input: broker_link.StopPreviewQuerySchema, output: broker_link.StopPreviewAnswerSchema },
   'Link.Trimmed': { input: broker_link.TrimmedQuerySchema, output: broker_link.TrimmedAnswerSchema },
   'Link.Access': { input: broker_link.AccessQuerySchema, output: broker_link.AccessAnswerSchema },
+  'Link.Groups': { input: broker_channel_link.GroupsQuerySchema, output: broker_channel_link.GroupsAnswerSchema },
 };

@@ -199,7 +199,7 @@ async function searchNames(
   );
 }
 
-/** Groups have no index by name. Unless `isRequired`, this searches only as many as one page of the list can. */
+/** Unless `isRequired`, this searches only as many as one page of the list can. */
 async function searchGroups(
   { groups }: SubjectSources,
   search: string,

@@ -12,7 +12,13 @@
 import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { HEADER_FIXED_BYTES, HEADER_FLAG, HEADER_VERSION, HeaderCursor } from './header.ts';
+import {
+  HEADER_FIXED_BYTES,
+  HEADER_FLAG,
+  HEADER_KIND,
+  HEADER_VERSION,
+  HeaderCursor,
+} from './header.ts';
 import { MEMBER_BYTES } from './member.ts';
 import { toChunk } from './packed.ts';
 
@@ -64,6 +70,14 @@ export function listSeparateSenders(value: Uint8Array): Uint8Array | undefined {
   for (let slot = 0; slot < cursor.slotCount; slot++)
     users.set(readSlotUser(cursor, slot), slot * ID_BYTES);
   return users;
+}
+
+/** Returns undefined unless the value belongs to a group. A group DM does not count as one. */
+export function readGroupName(value: Uint8Array): string | undefined {
+  const cursor = openCursor(value);
+  if (cursor.kind !== HEADER_KIND.group) return undefined;
+  const { bytes, nameOffset, nameBytes } = cursor;
+  return Buffer.from(bytes.subarray(nameOffset, nameOffset + nameBytes)).toString();
 }
 
 /** Writes the prefix of a sender record. */

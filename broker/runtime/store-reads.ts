@@ -46,8 +46,10 @@ import type { Plain } from '../../proto/codec.ts';
 import type {
   ChannelMatch,
   ChannelsQuery,
+  GroupsQuery,
 } from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type { ChannelIndex } from './shard/channel-index.ts';
+import { type GroupIndex, GroupIndexLoader } from './shard/group-index.ts';
 import { quarantinedError } from '../../core/quarantine-error.ts';
 import type { Quarantine, QuarantineTable } from './quarantine/quarantine-table.ts';
 
@@ -70,6 +72,7 @@ interface ReadableShard {
   readonly courier: { readonly epochStart: number };
   readonly unflushedLog: UnflushedLog;
   readonly channels: ChannelIndex;
+  readonly groups: GroupIndex;
   readonly quarantine: QuarantineTable;
   getUnflushedChanges(after: number): UnflushedChanges;
 }
@@ -98,6 +101,7 @@ interface Change {
 interface SharedState {
   epoch: number;
   storedReads: number;
+  groupLoader?: GroupIndexLoader;
 }
 
 export class StoreReads {
@@ -489,6 +493,14 @@ export class StoreReads {
   searchChannels(request: Plain<ChannelsQuery>): Promise<Plain<ChannelMatch>[]> {
     const { state, map } = this.#deps;
     return this.#getShardAt(request.shard).channels.search(state, request, map.shards);
+  }
+
+  /** Searches a shard's groups, or returns the state of an index that cannot answer. Call `readIndex` first. */
+  async searchGroups(request: Plain<GroupsQuery>): Promise<Uint8Array[] | GroupIndex['state']> {
+    const { groups, shard } = this.#getShardAt(request.shard);
+    await (this.#shared.groupLoader ??= new GroupIndexLoader(this.#deps)).load(groups);
+    this.#assertServing(shard);
+    return groups.state === 'ready' ? groups.search(request, this.#deps.map.shards) : groups.state;
   }
 
   /** Returns the number of members, excluding the sender, who do not have a connected device. */

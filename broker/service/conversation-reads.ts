@@ -3,7 +3,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { USER_IDS_MAX } from '../../core/rules/field-limits.ts';
 import { ROLE } from '../../core/commands/facts.ts';
 import { encodeId, ID_BYTES, parseId } from '../../core/ids.ts';
-import { ByteWriter, compareBytes, hex } from '../../core/bytes.ts';
+import { ByteWriter, compareBytes } from '../../core/bytes.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   FitsAnswer,
@@ -103,17 +103,19 @@ async function listMembers(
     throw new ParleyError('BAD_FIELD', `userIds must have at most ${USER_IDS_MAX} items`, {
       field: 'userIds',
     });
-  const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
+  const wanted = parseUserIds(request.userIds);
   const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
   const question = ['members', context.caller.user, readable.raw] as const;
   const { pageToken } = request;
   const after = pageToken === '' ? undefined : decodePageToken(pageToken, question, ID_BYTES);
   const limit = clampPageSize(request.pageSize);
-  const users = listMemberIds(readable.view)
-    .filter((user) => wanted.size === 0 || wanted.has(hex(user)))
-    .sort(compareBytes);
-  const rest = after === undefined ? users : users.filter((user) => compareBytes(user, after) > 0);
+  const isLater = (user: Uint8Array): boolean =>
+    after === undefined || compareBytes(user, after) > 0;
+  const rest =
+    wanted.length > 0
+      ? filterMembers(readable.view, wanted).filter(isLater).sort(compareBytes)
+      : findLowestMembers(readable.view, limit + 1, isLater);
   const page = rest.slice(0, limit);
   const last = page.at(-1);
   const nextPageToken =
@@ -122,6 +124,37 @@ async function listMembers(
     response: { members: renderMembers(readable.view, page), nextPageToken },
     index: readable.index,
   };
+}
+
+function parseUserIds(ids: readonly string[]): Uint8Array[] {
+  return [...new Set(ids)].map((id) => parseId('usr', id, 'userIds'));
+}
+
+/** Returns the users who are members, in the order in which they first joined. */
+function filterMembers(view: ConversationView, users: readonly Uint8Array[]): Uint8Array[] {
+  return users
+    .filter((user) => view.getMembership(user) === 'member')
+    .map((user) => ({ user, slot: view.findSlot(user) }))
+    .sort((a, b) => a.slot - b.slot)
+    .map(({ user }) => user);
+}
+
+/** Returns the lowest IDs in order, without copying or sorting the others. */
+function findLowestMembers(
+  view: ConversationView,
+  count: number,
+  isWanted: (user: Uint8Array) => boolean,
+): Uint8Array[] {
+  let lowest: Uint8Array[] = [];
+  let bound: Uint8Array | undefined;
+  const cut = (): Uint8Array[] => (lowest = lowest.sort(compareBytes).slice(0, count));
+  view.forEachMember((user) => {
+    if ((bound === undefined || compareBytes(user, bound) < 0) && isWanted(user))
+      lowest.push(user.slice());
+    if (lowest.length >= 2 * count) bound = cut().at(-1);
+    return true;
+  });
+  return cut();
 }
 
 export function listMemberIds(view: ConversationView): Uint8Array[] {
@@ -149,8 +182,7 @@ async function readMembers(
 ): Promise<ReadResult<MembersAnswer>> {
   const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
-  const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
-  const present = listMemberIds(readable.view).filter((user) => wanted.has(hex(user)));
+  const present = filterMembers(readable.view, parseUserIds(request.userIds));
   return { response: { members: renderMembers(readable.view, present) }, index: readable.index };
 }
 

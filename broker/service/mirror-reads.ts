@@ -9,6 +9,10 @@ import { encodeId, ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import { BODY_KIND, isMessage, RowView, type BodyKind } from '../../core/commands/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
+  GroupsAnswer,
+  GroupsQuery,
+} from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
+import type {
   JournalAnswer,
   JournalQuery,
   LowestMark,
@@ -60,6 +64,17 @@ export async function listStored(
   const { conversations, through } = await context.reads.listStored(shard, after);
   const { epoch } = context.reads;
   return { response: { conversations: concatIds(conversations), through, epoch }, index: through };
+}
+
+export async function searchGroups(
+  context: ReadContext,
+  request: Plain<GroupsQuery>,
+): Promise<ReadResult<GroupsAnswer>> {
+  requireServerCaller(context);
+  const index = await context.reads.readIndex(request.shard);
+  const found = await context.reads.searchGroups(request);
+  if (typeof found !== 'string') return { response: { conversations: concatIds(found) }, index };
+  return { response: found === 'full' ? { unindexed: true } : { loading: true }, index };
 }
 
 export async function readCurrentState(

@@ -25,7 +25,7 @@ import { REACTION_READS } from './reaction-reads.ts';
 import { readActivity } from './activity-reads.ts';
 import { readNotices } from './notice-reads.ts';
 import { PresenceTracker } from './presence-tracker.ts';
-import { readJournal, readCurrentState, listStored } from './mirror-reads.ts';
+import { readJournal, readCurrentState, listStored, searchGroups } from './mirror-reads.ts';
 import { SYNC_READS } from './sync-reads.ts';
 import { readDetails, readUnread } from './backend-reads.ts';
 import { SCAN_READS } from './scan-reads.ts';
@@ -117,6 +117,7 @@ function createReads(
     'Link.StopPreview': (context, request) => previews.requestStop(context, request),
     'Link.Journal': readJournal,
     'Link.Stored': listStored,
+    'Link.Groups': searchGroups,
     'Link.Standing': readCurrentState,
     'Link.Notices': readNotices,
     'Link.Logged': readLog,

@@ -50,6 +50,7 @@ export const QUERY = {
   'Link.StopPreview': 64,
   'Link.Trimmed': 65,
   'Link.Access': 66,
+  'Link.Groups': 70,
 } as const;
 
 /**

@@ -5,17 +5,15 @@ import { GroupMembers } from '../../services/backend/server-api/group-members.ts
 import { MessageSender } from '../../services/backend/server-api/message-sender.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { IdentityGateway } from '../accounts/identity-port.ts';
-import type { GroupService } from '../../admin/groups.ts';
 import { ModerationService } from '../../admin/moderation-service.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
-export function createModeration(options: WorkersOptions, groups: GroupService): ModerationService {
+export function createModeration(options: WorkersOptions): ModerationService {
   const { config, cluster, files: media } = options;
   const store = new ConversationStore(options.stores);
   return new ModerationService({
     store,
-    groups,
     members: createMembers(options, store),
     sender: new MessageSender({ store, media, context: createSendContext(config, cluster) }),
   });

@@ -24,12 +24,11 @@ export class Workers extends ServiceHost<typeof SERVICES> {
   /** Provides the node's components, and starts the services that precede the gateway. */
   connect(options: WorkersOptions): void {
     const context = createServiceContext(options, this);
-    const groups = new GroupService(context);
     this.#gateways = context.gateways;
     this.conversations = {
-      groups,
+      groups: new GroupService(context),
       findDependents: (userId) => findGroupDependents(context, userId),
-      moderation: createModeration(options, groups),
+      moderation: createModeration(options),
       quarantine: new QuarantineService(options.stores),
       trace: new MessageTrace({
         ...context,

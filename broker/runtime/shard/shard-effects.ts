@@ -46,6 +46,7 @@ import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { THREAD_INDEX_SEQUENCE } from '../../conversation/thread-index.ts';
 import { sendThreadUpdates } from '../../fanout/thread-updates.ts';
 import type { ChannelIndex } from './channel-index.ts';
+import type { GroupIndex } from './group-index.ts';
 
 interface ShardEffectsOptions {
   readonly shard: number;
@@ -59,6 +60,7 @@ interface ShardEffectsOptions {
   readonly held: HeldRows;
   readonly due: ExpiryIndex;
   readonly channels: ChannelIndex;
+  readonly groups: GroupIndex;
   /** Rows trimmed since the last flush. */
   readonly trimmed: TrimmedRows[];
   readonly courier: Courier;
@@ -142,6 +144,9 @@ export class ShardEffects {
       this.#options.due.set(toRetentionEntry(applied.conversation), applied.keeps);
     if (applied.listingChanged === true || applied.resourceChanged === true)
       this.#updateListing(applied);
+    // Creating or deleting a group reports its members.
+    if (view !== undefined && (applied.resourceChanged === true || applied.members !== undefined))
+      this.#options.groups.update(view);
     if (view !== undefined && changesMore) this.#applyRegisters(index, applied, view);
     if (view === undefined || read === undefined) {
       this.#respond(applied, view, due, 0);

@@ -45,6 +45,7 @@ import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { ShardEffects } from './shard-effects.ts';
 import { Shard } from './shard.ts';
 import { ChannelIndex } from './channel-index.ts';
+import { GroupIndex } from './group-index.ts';
 import type { StateEntry } from '../../../storage-engine/contract.ts';
 import type { SnapshotDescriptor } from '../../consensus/message.ts';
 import { findDecision, listDecisions } from '../quarantine/decisions.ts';
@@ -104,6 +105,7 @@ export class ShardUnit implements FlushableShard {
   readonly held: HeldRows = new HeldRows();
   readonly due: ExpiryIndex;
   readonly channels: ChannelIndex;
+  readonly groups: GroupIndex = new GroupIndex();
   readonly quarantine: QuarantineTable;
   /** The last entry in the stored state. */
   flushedAt: SnapshotDescriptor;
@@ -160,6 +162,7 @@ export class ShardUnit implements FlushableShard {
       held: this.held,
       due: this.due,
       channels: this.channels,
+      groups: this.groups,
       trimmed: this.#trimmed,
       courier: this.courier,
       heldCommits: this.heldCommits,

@@ -125,23 +125,22 @@ export interface QueryResult<T> {
 export const ALWAYS = (): boolean => true;
 
 /**
- * Runs a query whose response is shown on the page. If `mayChange` is
+ * Runs a query whose response is shown on the page, unless `request` is null. If `mayChange` is
  * given, the query is repeated every few seconds while the page is visible, as long as the last attempt failed or
  * `mayChange` returned true for the last response.
  */
 export function useQuery<M extends AdminMethod>(
   method: M,
-  request: AdminRequests[M] = {},
+  request: AdminRequests[M] | null = {},
   mayChange?: (answer: AdminResponses[M]) => boolean,
 ): QueryResult<AdminResponses[M]> {
   const operator = useAdmin();
   const requestKey = JSON.stringify(request);
-  const { value, error, isCurrent, reload } = useRequest(
-    useCallback(
-      () => operator.call(method, JSON.parse(requestKey) as object),
-      [operator, method, requestKey],
-    ),
+  const load = useCallback(
+    () => operator.call(method, JSON.parse(requestKey) as object),
+    [operator, method, requestKey],
   );
+  const { value, error, isCurrent, reload } = useRequest(request === null ? undefined : load);
   // Polling would reopen a confirmation that the user has declined.
   const isDeclined = getReason(error) === 'STEP_UP_REQUIRED';
   const isWatched =

@@ -851,6 +851,7 @@ export type GetGroupResponse = {
   readonly members: readonly GroupMember[];
   readonly messageCount?: number;
   readonly messageCountPartial?: boolean;
+  readonly hasMoreMembers?: boolean;
 };
 
 export type RemoveGroupMemberResponse = object;
@@ -2834,6 +2835,9 @@ type GetGroupRequestInput = {
   readonly conversationId?: string | undefined;
   readonly countMessages?: boolean | undefined;
   readonly allowDirect?: boolean | undefined;
+  readonly memberLimit?: number | undefined;
+  readonly memberSearch?: string | undefined;
+  readonly countLimit?: number | undefined;
 };
 
 type RemoveGroupMemberRequestInput = {

@@ -4,14 +4,14 @@ import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { useTimes } from '@parley/react/internal/text/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
-import type { Group, ListGroupsResponse } from './contract.ts';
+import type { GetGroupResponse, Group, ListGroupsResponse } from './contract.ts';
 import { getErrorText, useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, DetailList, ErrorMessage } from './components.tsx';
 import { ExportData } from './export-data.tsx';
 import { LegalHold, useHolds } from './legal-hold.tsx';
 import { Retention } from './retention.tsx';
-import { getDisplayName, UserRow } from './user-row.tsx';
-import { MemberRow } from './group-member.tsx';
+import { getDisplayName } from './user-row.tsx';
+import { GroupMembers, MEMBERS_AT_ONCE } from './group-members.tsx';
 import { buildLink, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { adminStrings } from './admin-strings.ts';
@@ -28,10 +28,10 @@ interface GroupResults {
   readonly error?: string;
 }
 
-/** The server scans conversations for half a second per request, so a page is filled incrementally as responses arrive. */
+/** The server works for at most half a second per request, so a page is filled incrementally as responses arrive. */
 const SHOWN_AT_ONCE = 50;
-/** A longer list scrolls, so that the actions below it stay within reach. */
-const MEMBERS_UNSCROLLED = 12;
+/** Counting reads every message, so a long conversation is counted further only on request. */
+const COUNTED_AT_FIRST = 1_000;
 
 function useGroups(search: string): {
   readonly found: GroupResults | undefined;
@@ -128,17 +128,43 @@ function formatSummary(group: Group): string {
     .join(' · ');
 }
 
+function MessageCount(props: { conversationId: string; first: GetGroupResponse }): ReactNode {
+  const { conversationId, first } = props;
+  const [isRequested, setRequested] = useState(false);
+  const request = { conversationId, countMessages: true, allowDirect: true, memberLimit: 1 };
+  const { answer, error, refetch } = useQuery('GetGroup', isRequested ? request : null);
+  const { messageCount = 0, messageCountPartial = false } = answer ?? first;
+  return (
+    <>
+      {`${messageCount.toLocaleString()}${messageCountPartial ? '+' : ''}`}{' '}
+      {messageCountPartial && answer === undefined && error === undefined && (
+        <button
+          type="button"
+          className="link-button"
+          disabled={isRequested}
+          onClick={() => setRequested(true)}
+        >
+          {adminStrings.countMore}
+        </button>
+      )}
+      <ErrorMessage text={error} onRetry={refetch} />
+    </>
+  );
+}
+
 function GroupDetails({ conversationId }: { conversationId: string }): ReactNode {
   const times = useTimes();
   const operator = useAdmin();
   const { answer, error, refetch } = useQuery('GetGroup', {
     conversationId,
     countMessages: true,
+    countLimit: COUNTED_AT_FIRST,
+    memberLimit: MEMBERS_AT_ONCE,
     allowDirect: true,
   });
   const holds = useHolds();
-  const { group, members = [], messageCount = 0, messageCountPartial } = answer ?? {};
-  if (group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  if (answer?.group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  const { group, members = [] } = answer;
   const isDirect = group.direct === true;
   const name = isDirect ? members.map(getDisplayName).join(', ') : group.name;
   return (
@@ -157,7 +183,7 @@ function GroupDetails({ conversationId }: { conversationId: string }): ReactNode
         of={[
           [
             adminStrings.messageCount,
-            `${messageCount.toLocaleString()}${messageCountPartial === true ? '+' : ''}`,
+            <MessageCount key="count" conversationId={conversationId} first={answer} />,
           ],
           [adminStrings.made, times.formatDay(group.createTimeMs ?? 0)],
           [adminStrings.lastChange, times.formatDateTime(group.updateTimeMs ?? 0)],
@@ -170,25 +196,7 @@ function GroupDetails({ conversationId }: { conversationId: string }): ReactNode
           ],
         ]}
       />
-      {!isDirect && members.length > 0 && members.every(({ role }) => role !== 'owner') && (
-        <p className="note">{adminStrings.noOwner}</p>
-      )}
-      <ul
-        className={members.length > MEMBERS_UNSCROLLED ? 'admin-rows admin-scroll' : 'admin-rows'}
-      >
-        {members.map((member) =>
-          isDirect ? (
-            <UserRow key={member.userId} user={{ ...member, role: '' }} />
-          ) : (
-            <MemberRow
-              key={member.userId}
-              conversationId={conversationId}
-              member={member}
-              onChange={refetch}
-            />
-          ),
-        )}
-      </ul>
+      <GroupMembers conversationId={conversationId} page={answer} onChange={refetch} />
       {!isDirect && group.closed !== true && (
         <ActionButton
           label={strings.closeGroup}

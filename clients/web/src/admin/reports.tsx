@@ -205,7 +205,10 @@ function ReportedMessage({ conversationId, message }: ReportedMessageProps): Rea
 }
 
 function GroupAction({ conversationId, user }: { conversationId: string; user: User }): ReactNode {
-  const { answer, error, refetch } = useQuery('GetGroup', { conversationId });
+  const { answer, error, refetch } = useQuery('GetGroup', {
+    conversationId,
+    memberSearch: user.userId,
+  });
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const member = answer.members?.find(({ userId }) => userId === user.userId);
   return (

@@ -1,5 +1,5 @@
 /** Generated from console/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 863;
+export const MESSAGE_COUNT = 865;
 
 export type Messages = {
   administration: string;
@@ -538,6 +538,8 @@ export type Messages = {
   makeGroupAdmin: string;
   makeOwner: string;
   askMakeOwnerMore: string;
+  countMore: string;
+  findMember: string;
   noOwner: string;
   withClosed: string;
   reportedBy: (who: string) => string;

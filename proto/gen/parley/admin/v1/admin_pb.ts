@@ -154,7 +154,7 @@ export type ServerStatus = Message<"parley.admin.v1.ServerStatus"> & {
   dataDir: string;
 
   /**
-   * The size of the data directory, and the free space on its disk.
+   * The size of the data directory, which can be a minute old, and the free space on its disk.
    *
    * @generated from field: int64 disk_used_bytes = 12;
    */

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/groups.proto.
  */
 export const file_parley_admin_v1_groups: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvZ3JvdXBzLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiQQoRTGlzdEdyb3Vwc1JlcXVlc3QSDgoGc2VhcmNoGAEgASgJEg0KBWFmdGVyGAIgASgJEg0KBWxpbWl0GAMgASgFIkoKEkxpc3RHcm91cHNSZXNwb25zZRImCgZncm91cHMYASADKAsyFi5wYXJsZXkuYWRtaW4udjEuR3JvdXASDAoEbmV4dBgCIAEoCSKfAgoFR3JvdXASFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEwoLZGVzY3JpcHRpb24YAyABKAkSDwoHbWVtYmVycxgEIAEoBRIQCghtZXNzYWdlcxgFIAEoAxIWCg5jcmVhdGVfdGltZV9tcxgGIAEoAxIWCg51cGRhdGVfdGltZV9tcxgHIAEoAxIOCgZjbG9zZWQYCCABKAgSEQoJZW5jcnlwdGVkGAkgASgIEhMKC2FwcGxpY2F0aW9uGAogASgJEgsKA2tleRgLIAEoCRIPCgdjaGFubmVsGAwgASgIEhAKCGFyY2hpdmVkGA0gASgIEg8KB2tlZXBfbXMYDiABKAMSDgoGZGlyZWN0GA8gASgIIlgKD0dldEdyb3VwUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSFgoOY291bnRfbWVzc2FnZXMYAiABKAgSFAoMYWxsb3dfZGlyZWN0GAMgASgIIp4BChBHZXRHcm91cFJlc3BvbnNlEiUKBWdyb3VwGAEgASgLMhYucGFybGV5LmFkbWluLnYxLkdyb3VwEi0KB21lbWJlcnMYAiADKAsyHC5wYXJsZXkuYWRtaW4udjEuR3JvdXBNZW1iZXISFQoNbWVzc2FnZV9jb3VudBgDIAEoAxIdChVtZXNzYWdlX2NvdW50X3BhcnRpYWwYBCABKAgihAEKC0dyb3VwTWVtYmVyEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkSFAoMZGlzcGxheV9uYW1lGAMgASgJEgwKBHJvbGUYBCABKAkSFAoMam9pbl90aW1lX21zGAUgASgDEhgKEHBpY3R1cmVfbWVkaWFfaWQYBiABKAkiRAoYUmVtb3ZlR3JvdXBNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJIhsKGVJlbW92ZUdyb3VwTWVtYmVyUmVzcG9uc2UiTQoTU2V0R3JvdXBSb2xlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIMCgRyb2xlGAMgASgJIhYKFFNldEdyb3VwUm9sZVJlc3BvbnNlIiwKEUNsb3NlR3JvdXBSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSIUChJDbG9zZUdyb3VwUmVzcG9uc2UiQQoUUmVtb3ZlTWVzc2FnZVJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgDIhcKFVJlbW92ZU1lc3NhZ2VSZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvZ3JvdXBzLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiQQoRTGlzdEdyb3Vwc1JlcXVlc3QSDgoGc2VhcmNoGAEgASgJEg0KBWFmdGVyGAIgASgJEg0KBWxpbWl0GAMgASgFIkoKEkxpc3RHcm91cHNSZXNwb25zZRImCgZncm91cHMYASADKAsyFi5wYXJsZXkuYWRtaW4udjEuR3JvdXASDAoEbmV4dBgCIAEoCSKfAgoFR3JvdXASFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEwoLZGVzY3JpcHRpb24YAyABKAkSDwoHbWVtYmVycxgEIAEoBRIQCghtZXNzYWdlcxgFIAEoAxIWCg5jcmVhdGVfdGltZV9tcxgGIAEoAxIWCg51cGRhdGVfdGltZV9tcxgHIAEoAxIOCgZjbG9zZWQYCCABKAgSEQoJZW5jcnlwdGVkGAkgASgIEhMKC2FwcGxpY2F0aW9uGAogASgJEgsKA2tleRgLIAEoCRIPCgdjaGFubmVsGAwgASgIEhAKCGFyY2hpdmVkGA0gASgIEg8KB2tlZXBfbXMYDiABKAMSDgoGZGlyZWN0GA8gASgIIpoBCg9HZXRHcm91cFJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhYKDmNvdW50X21lc3NhZ2VzGAIgASgIEhQKDGFsbG93X2RpcmVjdBgDIAEoCBIUCgxtZW1iZXJfbGltaXQYBCABKAUSFQoNbWVtYmVyX3NlYXJjaBgFIAEoCRITCgtjb3VudF9saW1pdBgGIAEoBSK4AQoQR2V0R3JvdXBSZXNwb25zZRIlCgVncm91cBgBIAEoCzIWLnBhcmxleS5hZG1pbi52MS5Hcm91cBItCgdtZW1iZXJzGAIgAygLMhwucGFybGV5LmFkbWluLnYxLkdyb3VwTWVtYmVyEhUKDW1lc3NhZ2VfY291bnQYAyABKAMSHQoVbWVzc2FnZV9jb3VudF9wYXJ0aWFsGAQgASgIEhgKEGhhc19tb3JlX21lbWJlcnMYBSABKAgihAEKC0dyb3VwTWVtYmVyEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkSFAoMZGlzcGxheV9uYW1lGAMgASgJEgwKBHJvbGUYBCABKAkSFAoMam9pbl90aW1lX21zGAUgASgDEhgKEHBpY3R1cmVfbWVkaWFfaWQYBiABKAkiRAoYUmVtb3ZlR3JvdXBNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJIhsKGVJlbW92ZUdyb3VwTWVtYmVyUmVzcG9uc2UiTQoTU2V0R3JvdXBSb2xlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIMCgRyb2xlGAMgASgJIhYKFFNldEdyb3VwUm9sZVJlc3BvbnNlIiwKEUNsb3NlR3JvdXBSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSIUChJDbG9zZUdyb3VwUmVzcG9uc2UiQQoUUmVtb3ZlTWVzc2FnZVJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgDIhcKFVJlbW92ZU1lc3NhZ2VSZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message parley.admin.v1.ListGroupsRequest
@@ -193,6 +193,27 @@ export type GetGroupRequest = Message<"parley.admin.v1.GetGroupRequest"> & {
    * @generated from field: bool allow_direct = 3;
    */
   allowDirect: boolean;
+
+  /**
+   * Returns at most this many members, with owners and admins first. 0 returns all members.
+   *
+   * @generated from field: int32 member_limit = 4;
+   */
+  memberLimit: number;
+
+  /**
+   * Returns only the members whose username or display name contains this text, or the member with this user ID.
+   *
+   * @generated from field: string member_search = 5;
+   */
+  memberSearch: string;
+
+  /**
+   * Stops `count_messages` early, once it has read about this many messages and changes. The default and maximum is 20,000.
+   *
+   * @generated from field: int32 count_limit = 6;
+   */
+  countLimit: number;
 };
 
 /**
@@ -229,6 +250,13 @@ export type GetGroupResponse = Message<"parley.admin.v1.GetGroupResponse"> & {
    * @generated from field: bool message_count_partial = 4;
    */
   messageCountPartial: boolean;
+
+  /**
+   * True if `member_limit` left out members.
+   *
+   * @generated from field: bool has_more_members = 5;
+   */
+  hasMoreMembers: boolean;
 };
 
 /**

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/broker/v1/channel_link.proto.
  */
 export const file_parley_broker_v1_channel_link: GenFile = /*@__PURE__*/
-  fileDesc("CiNwYXJsZXkvYnJva2VyL3YxL2NoYW5uZWxfbGluay5wcm90bxIQcGFybGV5LmJyb2tlci52MSKLAQoNQ2hhbm5lbHNRdWVyeRINCgVzaGFyZBgBIAEoBRINCgVxdWVyeRgCIAEoCRINCgVleGFjdBgDIAEoCBIYChBpbmNsdWRlX2FyY2hpdmVkGAQgASgIEhUKDWRlZmF1bHRzX29ubHkYBSABKAgSDQoFYWZ0ZXIYBiABKAkSDQoFbGltaXQYByABKAUiQQoOQ2hhbm5lbHNBbnN3ZXISLwoHbWF0Y2hlcxgBIAMoCzIeLnBhcmxleS5icm9rZXIudjEuQ2hhbm5lbE1hdGNoIjkKDENoYW5uZWxNYXRjaBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIcG9zaXRpb24YAiABKAkiJwoMQ2hhbm5lbFF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSI7Cg1DaGFubmVsQW5zd2VyEioKB2NoYW5uZWwYASABKAsyGS5wYXJsZXkuY2xpZW50LnYxLkNoYW5uZWxiBnByb3RvMw", [file_parley_client_v1_channels]);
+  fileDesc("CiNwYXJsZXkvYnJva2VyL3YxL2NoYW5uZWxfbGluay5wcm90bxIQcGFybGV5LmJyb2tlci52MSKLAQoNQ2hhbm5lbHNRdWVyeRINCgVzaGFyZBgBIAEoBRINCgVxdWVyeRgCIAEoCRINCgVleGFjdBgDIAEoCBIYChBpbmNsdWRlX2FyY2hpdmVkGAQgASgIEhUKDWRlZmF1bHRzX29ubHkYBSABKAgSDQoFYWZ0ZXIYBiABKAkSDQoFbGltaXQYByABKAUiQQoOQ2hhbm5lbHNBbnN3ZXISLwoHbWF0Y2hlcxgBIAMoCzIeLnBhcmxleS5icm9rZXIudjEuQ2hhbm5lbE1hdGNoIjkKDENoYW5uZWxNYXRjaBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIcG9zaXRpb24YAiABKAkiJwoMQ2hhbm5lbFF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSI7Cg1DaGFubmVsQW5zd2VyEioKB2NoYW5uZWwYASABKAsyGS5wYXJsZXkuY2xpZW50LnYxLkNoYW5uZWwiSgoLR3JvdXBzUXVlcnkSDQoFc2hhcmQYASABKAUSDgoGc2VhcmNoGAIgASgJEg0KBWFmdGVyGAMgASgMEg0KBWxpbWl0GAQgASgFIkkKDEdyb3Vwc0Fuc3dlchIVCg1jb252ZXJzYXRpb25zGAEgASgMEg8KB2xvYWRpbmcYAiABKAgSEQoJdW5pbmRleGVkGAMgASgIYgZwcm90bzM", [file_parley_client_v1_channels]);
 
 /**
  * Searches one shard's channel index.
@@ -145,4 +145,75 @@ export type ChannelAnswer = Message<"parley.broker.v1.ChannelAnswer"> & {
  */
 export const ChannelAnswerSchema: GenMessage<ChannelAnswer> = /*@__PURE__*/
   messageDesc(file_parley_broker_v1_channel_link, 4);
+
+/**
+ * Searches the names of one shard's groups, including private ones. Only the server itself can send this query.
+ *
+ * @generated from message parley.broker.v1.GroupsQuery
+ */
+export type GroupsQuery = Message<"parley.broker.v1.GroupsQuery"> & {
+  /**
+   * @generated from field: int32 shard = 1;
+   */
+  shard: number;
+
+  /**
+   * Part of the name, normalized for case and accents.
+   *
+   * @generated from field: string search = 2;
+   */
+  search: string;
+
+  /**
+   * As in StoredQuery, which uses the same order.
+   *
+   * @generated from field: bytes after = 3;
+   */
+  after: Uint8Array;
+
+  /**
+   * @generated from field: int32 limit = 4;
+   */
+  limit: number;
+};
+
+/**
+ * Describes the message parley.broker.v1.GroupsQuery.
+ * Use `create(GroupsQuerySchema)` to create a new message.
+ */
+export const GroupsQuerySchema: GenMessage<GroupsQuery> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_channel_link, 5);
+
+/**
+ * @generated from message parley.broker.v1.GroupsAnswer
+ */
+export type GroupsAnswer = Message<"parley.broker.v1.GroupsAnswer"> & {
+  /**
+   * 16 bytes each. The list can include conversations that are no longer groups.
+   *
+   * @generated from field: bytes conversations = 1;
+   */
+  conversations: Uint8Array;
+
+  /**
+   * The index is incomplete. Repeat the query, which continues to load it.
+   *
+   * @generated from field: bool loading = 2;
+   */
+  loading: boolean;
+
+  /**
+   * The shard has too many groups for an index. Scan its conversations instead.
+   *
+   * @generated from field: bool unindexed = 3;
+   */
+  unindexed: boolean;
+};
+
+/**
+ * Describes the message parley.broker.v1.GroupsAnswer.
+ * Use `create(GroupsAnswerSchema)` to create a new message.
+ */
+export const GroupsAnswerSchema: GenMessage<GroupsAnswer> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_channel_link, 6);
 
