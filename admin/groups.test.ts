@@ -10,6 +10,8 @@ import { COMMAND_KIND, NO_ID } from '../core/commands/command.ts';
 import { ParleyError } from '../core/errors.ts';
 import { directConversationRaw, encodeId, groupConversationRaw } from '../core/ids.ts';
 import { BrokerClient } from '../platform/broker-client/broker-client.ts';
+import { getCodec } from '../proto/codec.ts';
+import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import { QUERY_SCHEMAS } from '../proto/queries.ts';
 import { GroupService } from './groups.ts';
 
@@ -180,6 +182,7 @@ describe("the operator's view of one group", () => {
     const workspace = await open();
     const page = await workspace.service.getGroup(request);
     assert.deepEqual([listIds(page).length, page.hasMoreMembers, workspace.profiles], [5, true, 5]);
+    assert.ok(JSON.stringify(page).length < 1_500);
     assert.equal(listIds(page)[0], encodeId('usr', ANA));
     const all = await workspace.service.getGroup({ ...request, memberLimit: 0 });
     assert.deepEqual([listIds(all).length, all.hasMoreMembers], [61, false]);
@@ -194,10 +197,17 @@ describe("the operator's view of one group", () => {
 
   it('stops counting messages at the requested limit', async () => {
     const workspace = await open();
+    const content = getCodec(ContentSchema);
+    const body = content.encode(content.fromJson({ message: { text: { body: 'hello' } } })).slice();
     for (let at = 0; at < 450; at += 50)
       await workspace.run(
         Array.from({ length: 50 }, (_, i) =>
-          buildSendCommand({ to: toGroupId(0), from: ANA, clientMessageId: testId(at + i, 9) }),
+          buildSendCommand({
+            to: toGroupId(0),
+            from: ANA,
+            body,
+            clientMessageId: testId(at + i, 9),
+          }),
         ),
       );
     const count = (countLimit: number) =>

@@ -7,7 +7,6 @@ import { randomUUID } from 'node:crypto';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { Database, Row, Statement } from '../database/database.ts';
 import { readText } from '../database/rows.ts';
-import type { DeclaredTables } from '../service/table-rules.ts';
 
 export interface LeaseColumn {
   readonly table: string;
@@ -77,7 +76,7 @@ export function buildLeaseRecords(source: string, lease: LeaseColumn): string {
  */
 export async function endAbandonedLeases(
   database: Pick<Database, 'query'>,
-  tables: DeclaredTables,
+  tables: ReadonlyMap<string, { readonly leasedRows?: string }>,
 ): Promise<void> {
   const holder = getLeaseHolder();
   if (holder === undefined) return;

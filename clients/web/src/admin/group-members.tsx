@@ -1,5 +1,6 @@
 /** A conversation's members. A large group shows them in pages, with a search field. */
 import { type ReactNode, useState } from 'react';
+import { strings } from '../i18n/strings.ts';
 import { useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ErrorMessage } from './components.tsx';
@@ -47,11 +48,11 @@ export function GroupMembers({ conversationId, page, onChange }: MembersProps): 
         <p className="note">{adminStrings.noOwner}</p>
       )}
       {(page.hasMoreMembers === true || search !== '') && (
-        <SearchField page="groups" name="member" label={adminStrings.findMember} />
+        <SearchField page="groups" name="member" label={strings.searchMembers} />
       )}
       <ErrorMessage text={other.error} onRetry={other.refetch} />
       {search !== '' && current !== undefined && members.length === 0 && (
-        <p className="muted">{adminStrings.nobody}</p>
+        <p className="muted">{strings.noMemberMatches}</p>
       )}
       <ul
         className={members.length > MEMBERS_UNSCROLLED ? 'admin-rows admin-scroll' : 'admin-rows'}

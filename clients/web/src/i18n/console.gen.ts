@@ -1,5 +1,5 @@
 /** Generated from console/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 865;
+export const MESSAGE_COUNT = 864;
 
 export type Messages = {
   administration: string;
@@ -539,7 +539,6 @@ export type Messages = {
   makeOwner: string;
   askMakeOwnerMore: string;
   countMore: string;
-  findMember: string;
   noOwner: string;
   withClosed: string;
   reportedBy: (who: string) => string;
