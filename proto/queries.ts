@@ -2,6 +2,7 @@
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import * as broker_channel_link from './gen/parley/broker/v1/channel_link_pb.ts';
 import * as broker_link from './gen/parley/broker/v1/link_pb.ts';
+import * as broker_privacy_link from './gen/parley/broker/v1/privacy_link_pb.ts';
 import * as broker_quarantine_link from './gen/parley/broker/v1/quarantine_link_pb.ts';
 import * as broker_search_link from './gen/parley/broker/v1/search_link_pb.ts';
 import * as client_channels from './gen/parley/client/v1/channels_pb.ts';
@@ -55,6 +56,8 @@ export interface Queries {
   'Link.StopPreview': { request: broker_link.StopPreviewQuery; response: broker_link.StopPreviewAnswer };
   'Link.Trimmed': { request: broker_link.TrimmedQuery; response: broker_link.TrimmedAnswer };
   'Link.Access': { request: broker_link.AccessQuery; response: broker_link.AccessAnswer };
+  'Link.Sent': { request: broker_privacy_link.SentQuery; response: broker_privacy_link.SentAnswer };
+  'Link.Reactors': { request: broker_privacy_link.ReactorsQuery; response: broker_privacy_link.ReactorsAnswer };
   'Link.Groups': { request: broker_channel_link.GroupsQuery; response: broker_channel_link.GroupsAnswer };
 }
 
@@ -106,5 +109,7 @@ export const QUERY_SCHEMAS: {
   'Link.StopPreview': { input: broker_link.StopPreviewQuerySchema, output: broker_link.StopPreviewAnswerSchema },
   'Link.Trimmed': { input: broker_link.TrimmedQuerySchema, output: broker_link.TrimmedAnswerSchema },
   'Link.Access': { input: broker_link.AccessQuerySchema, output: broker_link.AccessAnswerSchema },
+  'Link.Sent': { input: broker_privacy_link.SentQuerySchema, output: broker_privacy_link.SentAnswerSchema },
+  'Link.Reactors': { input: broker_privacy_link.ReactorsQuerySchema, output: broker_privacy_link.ReactorsAnswerSchema },
   'Link.Groups': { input: broker_channel_link.GroupsQuerySchema, output: broker_channel_link.GroupsAnswerSchema },
 };

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { MethodOptions_IdempotencyLevel as IdempotencyLevel } from '@bufbuild/protobuf/wkt';
 import { describe, it } from 'mocha';
 import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -45,6 +46,14 @@ function decide(...call: Parameters<typeof start>): string {
 }
 
 describe('the method table', () => {
+  it('takes exactly the methods without side effects for reads', () => {
+    for (const method of METHODS) {
+      const hasNoEffects =
+        getMethod(method).descriptor.idempotency === IdempotencyLevel.NO_SIDE_EFFECTS;
+      assert.equal(METHOD_RULES[method].isRead, hasNoEffects, method);
+    }
+  });
+
   it('decides who can call each method', () => {
     for (const method of METHODS) {
       const { applications, callers, guests, sendOnlyBots, outage } = METHOD_RULES[method];

@@ -3,7 +3,15 @@
  * (store-reads.ts). Both run in the store's thread.
  */
 import type { ErrorFields } from '../../core/wire/link-payload.ts';
+import { RowView } from '../../core/commands/row.ts';
+import { decodeOverlay } from '../conversation/overlay.ts';
 import type { LogFilter } from './journal/log-page.ts';
+import { countContentElements } from './rows/content-elements.ts';
+
+/** A page of 512 KiB therefore has at most 16,384 elements in its large rows. */
+const ELEMENT_BYTES = 32;
+/** A shorter row has too few elements to matter, so an ordinary page is not scanned. */
+const SCANNED_BYTES_MIN = 512;
 
 /** The current state of a row. `overlay` is empty if the row has not changed since it was appended. */
 export interface CurrentRow {
@@ -12,9 +20,16 @@ export interface CurrentRow {
   readonly overlay: Uint8Array;
 }
 
-/** Returns the number of bytes that the row takes up in a page: its original content plus any replacement content. */
+/**
+ * Returns the number of bytes that the row takes up in a page: its original content plus any replacement content. A
+ * heavily formatted row counts as larger than it is, because its readers pay for each element.
+ */
 export function getRowBytes({ row, overlay }: CurrentRow): number {
-  return row.length + overlay.length;
+  const bytes = row.length + overlay.length;
+  if (bytes < SCANNED_BYTES_MIN) return bytes;
+  const elements =
+    countContentElements(new RowView(row).body) + countContentElements(decodeOverlay(overlay).body);
+  return Math.max(bytes, elements * ELEMENT_BYTES);
 }
 
 /** A page of rows that were modified after they were appended, in the order they were modified. */

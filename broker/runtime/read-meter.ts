@@ -11,6 +11,8 @@ const LOAD_US = 40;
 const DISK_READ_US = 100;
 const DISK_ENTRY_US = 10;
 const LOOKUP_US = 3;
+/** Rendering a changed row decodes its edit and its thread. */
+const OVERLAY_BYTES_PER_US = 32;
 const RESPONSE_BYTES_PER_US = 100;
 /** The largest value that a result record can carry. */
 const COST_US_MAX = 2 ** 32 - 1;
@@ -44,6 +46,10 @@ export class ReadMeter {
   countLookups(values: readonly unknown[]): void {
     for (const value of values)
       this.#costUs += LOOKUP_US + (value === undefined ? 0 : DISK_ENTRY_US);
+  }
+
+  countOverlay(bytes: number): void {
+    this.#costUs += bytes / OVERLAY_BYTES_PER_US;
   }
 
   countResponse(bytes: number): void {

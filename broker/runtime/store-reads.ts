@@ -575,7 +575,9 @@ export class StoreReads {
       const isErased = erased?.has(sequence) === true || erasures.has(conversation, sequence);
       const row = isErased ? redactRow(read) : read;
       const pending = overlays.get(conversation, sequence)?.value ?? before.get(sequence);
-      return { sequence, row, overlay: pending ?? stored.get(sequence)?.value ?? EMPTY };
+      const overlay = pending ?? stored.get(sequence)?.value ?? EMPTY;
+      this.meter.countOverlay(overlay.length);
+      return { sequence, row, overlay };
     });
   }
 

@@ -34,6 +34,8 @@ export const PAGE_BYTES_MAX: number = 512 * 1024;
  * reads are wasted.
  */
 export const ROWS_AT_ONCE = 50;
+/** A page ends after this many skipped rows, unless it is still empty. The replies of one full thread stay below it. */
+export const SKIPPED_ROWS_MAX = 6000;
 const SAMPLES_MAX = 64;
 const MESSAGES_FIELD = 1;
 const listResponseCodec = getCodec(ListMessagesResponseSchema);
@@ -46,7 +48,7 @@ export interface PageLimits {
 export interface Page {
   /** Oldest first. */
   readonly rows: readonly CurrentRow[];
-  /** True if there are more rows, but they would have made the page too large or are in an unavailable archive. */
+  /** True if there are more rows, but they would have made the page too large or too slow, or are in an unavailable archive. */
   readonly isCut: boolean;
 }
 
@@ -203,10 +205,11 @@ export async function readMessagesBefore(
   want: PageLimits & { readonly isWanted?: (row: CurrentRow) => boolean },
 ): Promise<Page> {
   const found = new PageBuilder(want);
+  const { isWanted = (row: CurrentRow): boolean => isVisible(at, row) } = want;
   let upTo = through;
-  let batch = ROWS_AT_ONCE;
+  let batchMax = Infinity;
   while (found.space > 0 && upTo >= at.first) {
-    const limit = Math.min(found.space, batch);
+    const limit = Math.min(found.batchSize, batchMax);
     let rows: readonly CurrentRow[];
     try {
       rows = await reads.readRows(at.raw, { from: at.first, through: upTo, limit, newest: true });
@@ -214,13 +217,12 @@ export async function readMessagesBefore(
       if (!(error instanceof ArchiveError) || (limit === 1 && found.rows.length === 0)) throw error;
       if (limit === 1) return { rows: found.rows.reverse(), isCut: true };
       // The newer rows of this batch may not be archived.
-      batch = 1;
+      batchMax = 1;
       continue;
     }
     const oldest = rows[0];
     if (oldest === undefined) break;
-    for (const row of rows.toReversed())
-      if (want.isWanted?.(row) ?? isVisible(at, row)) found.offer(row);
+    found.addBatch(rows.toReversed(), isWanted);
     upTo = oldest.sequence - 1;
   }
   return { rows: found.rows.reverse(), isCut: found.isCut };
@@ -245,7 +247,7 @@ export async function readRowsAfter(
   const found = new PageBuilder(want);
   let start = Math.max(from, at.first);
   while (found.space > 0 && start <= at.head) {
-    const limit = Math.min(found.space, ROWS_AT_ONCE);
+    const limit = found.batchSize;
     const rows = await reads.readRows(at.raw, {
       from: start,
       through: at.head,
@@ -254,7 +256,7 @@ export async function readRowsAfter(
     });
     const newest = rows.at(-1);
     if (newest === undefined) break;
-    for (const row of rows) if (want.isWanted(row)) found.offer(row);
+    found.addBatch(rows, want.isWanted);
     start = newest.sequence + 1;
   }
   return { rows: found.rows, isCut: found.isCut };
@@ -269,6 +271,7 @@ class PageBuilder {
   isCut = false;
   readonly #limits: PageLimits;
   #bytes = 0;
+  #skipped = 0;
 
   constructor(want: PageLimits) {
     this.#limits = want;
@@ -279,8 +282,24 @@ class PageBuilder {
     return this.isCut ? 0 : this.#limits.limit - this.rows.length;
   }
 
-  offer(row: CurrentRow): void {
-    if (this.isCut) return;
+  /** The number of rows to read next. It grows with the skipped rows, because more are likely to follow. */
+  get batchSize(): number {
+    return Math.min(Math.min(this.space, ROWS_AT_ONCE) + this.#skipped, PAGE_MAX);
+  }
+
+  /** Calls `isWanted` for each row in turn, until the page is complete. */
+  addBatch(rows: readonly CurrentRow[], isWanted: (row: CurrentRow) => boolean): void {
+    for (const row of rows) {
+      // Clients continue from a page's last message, so an empty page would end the history.
+      if (this.space > 0 && this.#skipped >= SKIPPED_ROWS_MAX && this.rows.length > 0)
+        this.isCut = true;
+      if (this.space <= 0) return;
+      if (isWanted(row)) this.#add(row);
+      else this.#skipped++;
+    }
+  }
+
+  #add(row: CurrentRow): void {
     this.#bytes += getRowBytes(row);
     this.isCut = this.rows.length > 0 && this.#bytes > this.#limits.bytesMax;
     if (!this.isCut) this.rows.push(row);

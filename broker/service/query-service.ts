@@ -32,6 +32,7 @@ import { SCAN_READS } from './scan-reads.ts';
 import { readTail } from './tail-reads.ts';
 import { THREAD_READS } from './thread-reads.ts';
 import { readQuarantines } from './quarantine-reads.ts';
+import { readSent } from './sent-reads.ts';
 import { readShared } from './shared-reads.ts';
 
 interface QueryResult {
@@ -127,6 +128,7 @@ function createReads(
     'Link.Quarantine': readQuarantines,
     'Link.Details': readDetails,
     'Link.Activity': readActivity,
+    'Link.Sent': readSent,
     'Link.Shared': readShared,
     'Link.Tail': readTail,
     'Link.Unread': readUnread,

@@ -1,23 +1,29 @@
-/** Implements Messages.ListReactions, which lists the users who reacted to a message along with their reactions. */
+/** Implements Messages.ListReactions and Link.Reactors, which list the users who reacted to a message along with their reactions. */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
+import type {
+  ReactorsAnswer,
+  ReactorsQuery,
+} from '../../proto/gen/parley/broker/v1/privacy_link_pb.ts';
 import type {
   ListReactionsRequest,
   ListReactionsResponse,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { listReactors } from '../conversation/reactions.ts';
-import { unknownConversationError, openReadable } from './access.ts';
+import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
-import { readMessage, clampPageSize } from './message-reads.ts';
+import { readMessage, clampPageSize, PAGE_MAX } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 
 /** The page cursor is the slot number of the next member. */
 const PLACE_BYTES = 4;
+const BATCH_REACTIONS_MAX = 4096;
 
 export const REACTION_READS = {
   'Messages.ListReactions': listReactions,
+  'Link.Reactors': listFirstPages,
 } satisfies Partial<Reads>;
 
 async function listReactions(
@@ -26,6 +32,32 @@ async function listReactions(
 ): Promise<ReadResult<ListReactionsResponse>> {
   const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) throw unknownConversationError();
+  return { response: await readReactorPage(context, readable, request), index: readable.index };
+}
+
+async function listFirstPages(
+  context: ReadContext,
+  { conversationId, sequences }: Plain<ReactorsQuery>,
+): Promise<ReadResult<ReactorsAnswer>> {
+  const readable = await openReadable(context, conversationId);
+  if (readable === undefined) throw unknownConversationError();
+  const pages: Plain<ListReactionsResponse>[] = [];
+  let reactions = 0;
+  for (const sequence of sequences.slice(0, PAGE_MAX)) {
+    const request = { sequence, emoji: '', pageSize: PAGE_MAX, pageToken: '' };
+    const page = await readReactorPage(context, readable, request);
+    pages.push(page);
+    for (const { emojis } of page.reactors) reactions += emojis.length;
+    if (reactions >= BATCH_REACTIONS_MAX) break;
+  }
+  return { response: { pages }, index: readable.index };
+}
+
+async function readReactorPage(
+  context: ReadContext,
+  readable: ReadableConversation,
+  request: Omit<Plain<ListReactionsRequest>, 'conversationId'>,
+): Promise<Plain<ListReactionsResponse>> {
   const { sequence, emoji, pageToken } = request;
   const question = ['reactions', context.caller.user, readable.raw, sequence, emoji] as const;
   const from =
@@ -39,16 +71,13 @@ async function listReactions(
   const view = await context.reads.loadConversation(readable.raw);
   if (view === undefined) throw unknownConversationError();
   return {
-    response: {
-      reactors: found.slice(0, limit).map(({ slot, emojis }) => ({
-        userId: encodeId('usr', view.getUserAt(slot)),
-        emojis: [...emojis],
-      })),
-      nextPageToken:
-        next === undefined
-          ? ''
-          : encodePageToken(question, new ByteWriter(PLACE_BYTES).u32(next.slot).finish()),
-    },
-    index: readable.index,
+    reactors: found.slice(0, limit).map(({ slot, emojis }) => ({
+      userId: encodeId('usr', view.getUserAt(slot)),
+      emojis: [...emojis],
+    })),
+    nextPageToken:
+      next === undefined
+        ? ''
+        : encodePageToken(question, new ByteWriter(PLACE_BYTES).u32(next.slot).finish()),
   };
 }

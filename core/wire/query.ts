@@ -50,6 +50,8 @@ export const QUERY = {
   'Link.StopPreview': 64,
   'Link.Trimmed': 65,
   'Link.Access': 66,
+  'Link.Sent': 67,
+  'Link.Reactors': 68,
   'Link.Groups': 70,
 } as const;
 

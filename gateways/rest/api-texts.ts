@@ -404,7 +404,7 @@ ListMessagesRequest.sequence: Returns only the message with this sequence number
 ListMessagesResponse.messages: Oldest first.
 ListMessagesResponse.asOf: The latest sequence number at the time of the read.
 ListMessagesResponse.first: The first sequence number that the caller can read.
-ListMessagesResponse.cut: True if fewer messages than requested were returned because of the size limit or an unavailable archive. The next page starts where this one ends.
+ListMessagesResponse.cut: True if fewer messages than requested were returned because of the page's size, many skipped rows or an unavailable archive. The next page starts where this one ends.
 SearchMessagesRequest.query: Words, partial words and exact phrases in double quotes. A message must match all of them. May be empty if a filter is set.
 SearchMessagesRequest.conversationId: If empty, all of your conversations are searched.
 SearchMessagesRequest.kind: One of: file, link, media. If empty, all kinds match.

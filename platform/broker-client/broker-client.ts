@@ -18,7 +18,6 @@ import type {
   Conversations,
 } from './broker-queries.ts';
 import type { QuarantineItem } from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
-import { computeTimeCost } from '../../api/admission/work-budget.ts';
 import { getWorkContext } from '../system/work-context.ts';
 import { decodeInSlices } from '../system/time-slices.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
@@ -91,7 +90,7 @@ export class BrokerClient {
     return this.#request((done) =>
       this.#stores.query(header, codec.encode(request), (outcome) => {
         if (outcome instanceof ParleyError) return done(outcome);
-        owner.charge?.(computeTimeCost(outcome.costUs / 1000));
+        owner.chargeQuery?.(outcome.costUs);
         done(outcome.bytes);
       }),
     );

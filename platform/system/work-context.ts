@@ -9,6 +9,8 @@ export interface WorkContext {
   readonly owner: string;
   /** Charges the owner's work budget. Costs are expressed in bytes of request text. */
   charge?(cost: number): void;
+  /** Charges the owner for a store's estimated time. */
+  chargeQuery?(costUs: number): void;
   /** Returns true while nobody else uses the node. */
   readonly isAlone?: () => boolean;
   /** Set if the owner has a work budget. */

@@ -13,15 +13,29 @@ interface Argument {
 /** Keeps the calls without a known caller apart from the server's own work. */
 const UNKNOWN_OWNER = 'gateway';
 
-/** Wraps a target of `serveCalls`. */
-export function attributeCalls(service: object): object {
+/** A cheaper call is not worth a message to its gateway. The rate limits bound such calls. */
+const REPORTED_US_MIN = 1000;
+
+/** Wraps a target of `serveCalls`. `chargeReads` receives the stores' time for each of a user's calls. */
+export function attributeCalls(
+  service: object,
+  chargeReads: (userId: string, costUs: number) => void,
+): object {
   const get = (_: object, name: string | symbol): unknown => {
     const method: unknown = Reflect.get(service, name);
     if (typeof method !== 'function') return method;
-    return (...args: unknown[]): Promise<unknown> =>
-      runInWorkContext({ owner: findOwner(args) }, (): unknown =>
-        Reflect.apply(method, service, args),
-      );
+    return async (...args: unknown[]): Promise<unknown> => {
+      let totalUs = 0;
+      const chargeQuery = (costUs: number): void => void (totalUs += costUs);
+      try {
+        return await runInWorkContext({ owner: findOwner(args), chargeQuery }, (): unknown =>
+          Reflect.apply(method, service, args),
+        );
+      } finally {
+        const userId = totalUs < REPORTED_US_MIN ? undefined : findCaller(args)?.userId;
+        if (userId !== undefined) chargeReads(userId, totalUs);
+      }
+    };
   };
   return new Proxy({}, { has: (_, name) => name in service, get });
 }
@@ -31,15 +45,22 @@ export function attributeCalls(service: object): object {
  * number of users, so an application's users are one owner, and so are all guests.
  */
 function findOwner(args: readonly unknown[]): string {
-  const objects = args.filter((arg): arg is Argument => typeof arg === 'object' && arg !== null);
-  const caller = objects.find(({ userId, sessionId }) => Boolean(userId && sessionId));
+  const caller = findCaller(args);
   if (caller?.scopes !== undefined && isGuest({ scopes: caller.scopes })) return 'guests';
-  const address = objects.at(-1)?.address;
+  const address = args.findLast(isObject)?.address;
   if (caller === undefined && address !== undefined) return `@${address}`;
   const userId = caller?.userId ?? args.find(isUserId);
   if (userId === undefined) return UNKNOWN_OWNER;
   const application = getApplicationOfId(userId);
   return application === BUILT_IN ? userId : `users of ${application}`;
+}
+
+function findCaller(args: readonly unknown[]): Argument | undefined {
+  return args.filter(isObject).find(({ userId, sessionId }) => Boolean(userId && sessionId));
+}
+
+function isObject(arg: unknown): arg is Argument {
+  return typeof arg === 'object' && arg !== null;
 }
 
 function isUserId(arg: unknown): arg is string {

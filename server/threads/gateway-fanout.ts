@@ -49,6 +49,8 @@ export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
     undrain: () => toAll((thread) => thread.undrain()),
     stop: () => toAll((thread) => thread.stop()),
     countApplication: (id, request) => pick(threads, id).countApplication(id, request),
+    // The threads share their work budgets.
+    chargeReads: (userId, costUs) => pick(threads, 0).chargeReads(userId, costUs),
     connectEdge: (port) => pick(threads, edges++).connectEdge(port),
     // A sum that left out a slow thread would look like a counter reset.
     metrics: async () => mergeSamples((await gather((thread) => thread.metrics())).flat()),

@@ -74,6 +74,7 @@ import {
   countApplicationRequest,
   type CountedRequest,
 } from '../../api/admission/application-rate.ts';
+import { computeTimeCost, toReadAccount } from '../../api/admission/work-budget.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
@@ -398,6 +399,11 @@ class GatewayThread implements AdminGateway {
   /** Counts a call to the gRPC port toward its application's rate limit. */
   async countApplication(id: ApplicationId, request?: CountedRequest): Promise<void> {
     countApplicationRequest(id, this.#gateway, request);
+  }
+
+  /** Charges a user for the queries that the main thread has sent on their behalf. */
+  async chargeReads(userId: string, costUs: number): Promise<void> {
+    this.#gateway.work.charge(toReadAccount(userId), computeTimeCost(costUs / 1000));
   }
 
   getSendCounts(): Promise<readonly number[]> {

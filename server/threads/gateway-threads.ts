@@ -52,8 +52,10 @@ export class GatewayThreads {
     if (count > 1) log.info('serving clients on several gateway threads', { threads: count });
     const nodeLimits = count > 1 ? allocateNodeLimits(REAL_RANDOM) : undefined;
     const barrier = new RevocationBarrier();
+    const chargeReads = (userId: string, costUs: number): void =>
+      void this.calls.chargeReads(userId, costUs).catch(() => undefined);
     const targets = services.map((service) =>
-      attributeCalls(count > 1 ? barrier.guard(service) : service),
+      attributeCalls(count > 1 ? barrier.guard(service) : service, chargeReads),
     );
     const siblings: Pick<NodeGateway, 'onUserWrite'> = {
       onUserWrite: (write) => this.calls.onUserWrite(write),

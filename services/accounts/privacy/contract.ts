@@ -12,8 +12,15 @@ export interface GroupDeletion {
   delete(group: Uint8Array): Promise<void>;
 }
 
+export interface MessageDeletion {
+  /** If set, messages that are already deleted count too, from this time on. A retry then returns the same count. */
+  readonly deletedSinceMs?: number | undefined;
+}
+
 export interface LeaveResult {
-  /** The number of deleted messages. */
+  /** The number of the user's messages that were deleted, as `MessageDeletion` counts them. */
+  readonly ownMessages: number;
+  /** The number of messages that were deleted because nobody can read them anymore. */
   readonly messages: number;
   /** False if the user had already left the conversation. */
   readonly isLeft: boolean;
@@ -31,7 +38,7 @@ export interface UserConversations {
   leave(
     userId: UserId,
     conversation: string,
-    deletesMessages: boolean,
+    deletion: MessageDeletion | undefined,
     onProgress: () => void,
   ): Promise<LeaveResult>;
   /** Deletes the record of which conversations the user was in. */

@@ -94,7 +94,7 @@ describe('erasing an account', () => {
           if (conversation === diesAt) return new Promise(() => undefined);
           if (conversation === quarantined) throw quarantinedError('conversation');
           done.push(conversation);
-          return { messages: 10, isLeft: true };
+          return { ownMessages: 10, messages: 0, isLeft: true };
         },
         deleteDirectory: async () => {
           done.push('list');
@@ -140,6 +140,7 @@ describe('erasing an account', () => {
     assert.deepEqual(before, ['b', 'c']);
     await time.advance(10 * MINUTE);
     assert.ok(done.includes('a') && done.includes('account'));
+    assert.equal(row.parts.find(({ what }) => what === 'messages')?.count, 30);
   });
 
   for (const [what, minutes, isReported] of [

@@ -39,7 +39,7 @@ async function eraseOwner(
     identity: { getUsers: async () => others, findAppUsers: async () => [] },
     releaseFiles: async () => (hasFiles = false),
   } as never);
-  await chats.leave(userId, encodeUuid(id), false, () => undefined);
+  await chats.leave(userId, encodeUuid(id), undefined, () => undefined);
   return { view: shard.machine.view(id) ?? assert.fail(), hasFiles };
 }
 

@@ -23,12 +23,13 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { MediaService } from '../../media/media.ts';
 import type { IdentityService } from '../identity/identity.ts';
-import type { LeaveResult, UserConversations } from './contract.ts';
+import type { LeaveResult, MessageDeletion, UserConversations } from './contract.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import { parseUserId } from '../identity/new-ids.ts';
 import { SYSTEM_USER_ID } from '../../../core/rules/system-user.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
+import { listSentMessages } from '../../../platform/broker-client/sent-messages.ts';
 
 interface PersonalChatsDependencies {
   readonly broker: BrokerClient;
@@ -61,20 +62,21 @@ export class LoggedChats implements UserConversations {
   async leave(
     userId: UserId,
     conversation: string,
-    deletes: boolean,
+    deletion: MessageDeletion | undefined,
     onProgress: () => void,
   ): Promise<LeaveResult> {
     const { broker } = this.#deps;
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
     const state = await broker.journal.readState(key, NEWEST);
-    if (state?.conversation === undefined) return { messages: 0, isLeft: false };
+    if (state?.conversation === undefined) return { ownMessages: 0, messages: 0, isLeft: false };
     const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
     const onDelete = (message: Plain<Message>): Promise<void> =>
       this.#release(key, message, state.held);
-    let messages = deletes
-      ? await deleteMessagesOf(broker, key, userId, { onDelete, onProgress })
+    const ownMessages = deletion
+      ? await deleteMessagesOf(broker, key, userId, { ...deletion, onDelete, onProgress })
       : 0;
+    let messages = 0;
     const members = await broker.listMembers(key);
     // An application's group does not need an owner, and the application decides who gets the role.
     if (kind === 'group' && !closed && creatorUserId !== SYSTEM_USER_ID)
@@ -93,10 +95,10 @@ export class LoggedChats implements UserConversations {
     // Non-members can still read an open channel.
     const isPublic = channel && !closed;
     if (!isPublic && !(await this.#hasLiveReader(others)) && !(await this.#isReadByBackend(key))) {
-      messages += await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
+      messages = await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
       if (!state.held) await this.#deps.releaseFiles(key);
     }
-    return { messages, isLeft: !forgotten.replayed };
+    return { ownMessages, messages, isLeft: !forgotten.replayed };
   }
 
   async deleteDirectory(userId: UserId): Promise<void> {
@@ -215,25 +217,25 @@ export async function deleteMessagesOf(
   broker: BrokerClient,
   key: Uint8Array,
   userId: string,
-  hooks?: { onDelete(message: Plain<Message>): Promise<void>; onProgress(): void },
+  options?: MessageDeletion & {
+    onDelete(message: Plain<Message>): Promise<void>;
+    onProgress(): void;
+  },
 ): Promise<number> {
-  const conversationId = encodeId('cnv', key);
   const deleteOne = async (message: Plain<Message>): Promise<void> => {
     await trim(broker, key, { deletes: true, from: message.sequence, through: message.sequence });
-    await hooks?.onDelete(message);
+    await options?.onDelete(message);
   };
   let count = 0;
-  for (let after = 0; ;) {
-    const { messages } = await broker.pages.messages(key, { conversationId, after, limit: PAGE });
-    const own = messages.filter((one) => one.senderUserId === userId && isContent(one));
+  const wanted = { userId, deletedSinceMs: options?.deletedSinceMs };
+  for await (const { messages, deletedCount } of listSentMessages(broker, key, wanted)) {
+    const own = messages.filter(isContent);
     for (let at = 0; at < own.length; at += COMMANDS_AT_ONCE)
       await Promise.all(own.slice(at, at + COMMANDS_AT_ONCE).map(deleteOne));
-    count += own.length;
-    hooks?.onProgress();
-    const last = messages.at(-1);
-    if (last === undefined) return count;
-    after = last.sequence;
+    count += own.length + deletedCount;
+    options?.onProgress();
   }
+  return count;
 }
 
 async function trim(
@@ -253,6 +255,6 @@ function commandBase(
 }
 
 /** Key updates in an encrypted group are kept, because other members could not decrypt anything without them. */
-function isContent({ deleted, content }: Plain<Message>): boolean {
-  return !deleted && (content?.message !== undefined || content?.sealed?.kind === 'app');
+function isContent({ content }: Plain<Message>): boolean {
+  return content?.message !== undefined || content?.sealed?.kind === 'app';
 }

@@ -15,7 +15,7 @@ import type { ApplicationId } from '../../../core/rules/application.ts';
 import { ParleyError, retryError } from '../../../core/errors.ts';
 import { FairPool } from '../../../core/concurrency/fair-pool.ts';
 import { runInWorkContext, type WorkContext } from '../../../platform/system/work-context.ts';
-import { BURST_MS } from '../../../api/admission/work-budget.ts';
+import { BURST_MS, computeTimeCost } from '../../../api/admission/work-budget.ts';
 import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 
 /** Calls in progress spend the budget at up to this multiple of its rate, unless the application is in debt. */
@@ -112,7 +112,8 @@ export class CallScheduler {
       pacer.spent += cost;
       work.chargeApplication(application, cost, isRead);
     };
-    return { owner, isAlone, charge, pacer };
+    const chargeQuery = (costUs: number): void => charge(computeTimeCost(costUs / 1000));
+    return { owner, isAlone, charge, chargeQuery, pacer };
   }
 
   /**

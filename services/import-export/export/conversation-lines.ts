@@ -8,6 +8,7 @@ import type { Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { OwningApplication } from './export-owners.ts';
 import { APPLICATION_PREFIX } from '../formats/native-format.ts';
 import { readHistoryLimits } from './history-limits.ts';
+import { fetchReactions } from './message-reactions.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 /** A file that a message references, and its path in the export. */
@@ -102,6 +103,7 @@ export async function* exportConversation(
     // Only the operator may see who follows a thread.
     const needsFollowers = reader === undefined && threadRoots.length > 0;
     const details = needsFollowers ? await broker.readDetails(raw, { threadRoots }) : undefined;
+    const reactionsOf = await fetchReactions(broker, { raw, reader }, messages);
     for (const message of messages) {
       const { content, sequence, senderUserId: sender, timeMs } = message;
       const thread = details?.threads[threadRoots.indexOf(sequence)];
@@ -119,10 +121,7 @@ export async function* exportConversation(
         yield formatLine({ ...common, timeMs, deleted: true, ...follows });
       }
       if (message.deleted || content?.message === undefined) continue;
-      const reactions =
-        message.reactions.length === 0
-          ? []
-          : await fetchReactions(broker, { raw, reader, sequence });
+      const reactions = reactionsOf.get(sequence) ?? [];
       for (const { people: users } of reactions) for (const id of users) named.people.add(id);
       named.people.add(sender);
       const { origin } = content.message;
@@ -246,31 +245,6 @@ function sanitizeFileName(name: string): string {
   while (utf8(characters.join('')).length > FILE_NAME_BYTES_MAX) characters.shift();
   const kept = characters.join('') || 'file';
   return WINDOWS_DEVICE.test(kept) ? `_${kept}` : kept;
-}
-
-async function fetchReactions(
-  { pages }: BrokerClient,
-  at: {
-    readonly raw: Uint8Array;
-    readonly reader: Uint8Array | undefined;
-    readonly sequence: number;
-  },
-): Promise<readonly { readonly emoji: string; readonly people: readonly string[] }[]> {
-  const { raw, reader, sequence } = at;
-  const found = new Map<string, string[]>();
-  const conversationId = encodeId('cnv', raw);
-  for (let pageToken = ''; ;) {
-    const request = { conversationId, sequence, pageSize: PAGE, pageToken };
-    const page = await pages.reactions(raw, request, reader);
-    for (const { userId, emojis } of page.reactors)
-      for (const emoji of emojis) {
-        const users = found.get(emoji) ?? [];
-        users.push(userId);
-        found.set(emoji, users);
-      }
-    pageToken = page.nextPageToken;
-    if (pageToken === '') return [...found].map(([emoji, users]) => ({ emoji, people: users }));
-  }
 }
 
 export function getTypeFields(type: string, owner: OwningApplication | undefined): object {

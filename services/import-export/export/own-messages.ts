@@ -1,11 +1,11 @@
 /** Exports the user's own messages that they can no longer read, in a format that cannot be imported. */
 import { encodeId, parseId } from '../../../core/ids.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
+import { listSentMessages } from '../../../platform/broker-client/sent-messages.ts';
 import type { AccountExport } from './account-export.ts';
 import { formatLine, toExportedContent, type ExportReferences } from './conversation-lines.ts';
 import { findConversationOwner, type OwnerSources } from './export-owners.ts';
 
-const PAGE = 200;
 const SILENT_PAGES_MAX = 100;
 
 /** Skips the conversations of applications, whose backends decide what a former member may see. */
@@ -28,10 +28,9 @@ export async function* exportOwnMessages(
     if (end <= 0 || seen.has(conversationId) || (await broker.isQuarantined(raw))) continue;
     seen.add(conversationId);
     if ((await findConversationOwner(sources, raw)) !== undefined) continue;
-    for (let after = 0; after < end;) {
-      const { messages } = await broker.pages.messages(raw, { conversationId, after, limit: PAGE });
-      for (const { sequence, senderUserId, timeMs, editTimeMs, deleted, content } of messages) {
-        if (senderUserId !== userId || deleted || content?.message === undefined) continue;
+    for await (const { messages, nextAfter } of listSentMessages(broker, raw, { userId })) {
+      for (const { sequence, timeMs, editTimeMs, content } of messages) {
+        if (content?.message === undefined) continue;
         if (sequence > through && !hidden.has(sequence)) continue;
         yield formatLine({
           conversation: conversationId,
@@ -41,9 +40,7 @@ export async function* exportOwnMessages(
           ...toExportedContent(content.message, named),
         });
       }
-      const last = messages.at(-1);
-      if (last === undefined) break;
-      after = last.sequence;
+      if (nextAfter >= end) break;
       // The export's reader waits at most a minute for the next chunk. JSON parsers ignore the space.
       if (++pages % SILENT_PAGES_MAX === 0) yield ' ';
     }
