@@ -146,7 +146,9 @@ describe('the work budget', () => {
       const entities = Array.from({ length: 7000 }, () => ({ type: 'pre', length: 1 }));
       const body = { message: { text: { body: 'x', entities } } };
       const { commit } = await client.request({ send: { to: `direct:${bob.userId}`, body } });
-      gateway.work.charge(toReadAccount(ann.userId), 12 * MIB);
+      const charge = gateway.work.charge.bind(gateway.work);
+      gateway.work.charge = (account, cost) =>
+        charge(account, account === toReadAccount(ann.userId) ? cost * 100 : cost);
       const call = { method: 'Messages.List', request: { conversationId: commit?.conversationId } };
       const frames = Array.from({ length: 20 }, (_, i) => ({ id: 100 + i, call }));
       const replies = frames.map(({ id }) => client.waitFor((frame) => frame.id === id));

@@ -18,7 +18,11 @@ import { SHARED_ROW_BYTES_MAX } from '../../broker/conversation/row-allocator.ts
 import { INLINE_BYTES_MAX as INLINE_HEADER_BYTES_MAX } from '../../broker/conversation/stored-header.ts';
 import { LARGE_BYTES } from '../../broker/runtime/commands/command-arena.ts';
 import { MARK_ROWS_AT_ONCE } from '../../broker/runtime/commands/command-loader.ts';
-import { PAGE_BYTES_MAX, ROWS_AT_ONCE } from '../../broker/service/message-reads.ts';
+import {
+  PAGE_BYTES_MAX,
+  ROWS_AT_ONCE,
+  SKIPPED_ROWS_MAX,
+} from '../../broker/service/message-reads.ts';
 import { BATCH_CHARS_MAX } from '../../clients/sdk/dist/clients/sdk/src/connection/frame-batch.js';
 import { POOL_BYTES } from '../../core/bytes.ts';
 import { LINK_WINDOW_BYTES } from '../../core/wire/link.ts';
@@ -109,6 +113,7 @@ export const THRESHOLDS: readonly Threshold[] = [
   [ROWS_AT_ONCE, 'A page takes several reads', 'count'],
   [PAGE_MAX, 'A list takes several pages', 'count'],
   [PAGE_BYTES_MAX, 'A page is cut', 'page'],
+  [SKIPPED_ROWS_MAX, 'A page ends among skipped rows', { file: 'tests/read-costs.int.test.ts', title: 'ends early but never empty' }],
 
   // Storage
   [BLOCK_ROWS_MAX, 'Rows take several blocks', { file: 'storage-engine/block.test.ts', title: 'within 64 rows and 64 KiB per block' }],

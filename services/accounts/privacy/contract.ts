@@ -13,14 +13,12 @@ export interface GroupDeletion {
 }
 
 export interface MessageDeletion {
-  /** If set, messages that are already deleted count too, from this time on. A retry then returns the same count. */
-  readonly deletedSinceMs?: number | undefined;
+  /** The user's messages that were deleted at or after this time count as deleted by this call. */
+  readonly deletedSinceMs: number;
 }
 
 export interface LeaveResult {
-  /** The number of the user's messages that were deleted, as `MessageDeletion` counts them. */
-  readonly ownMessages: number;
-  /** The number of messages that were deleted because nobody can read them anymore. */
+  /** The number of deleted messages. */
   readonly messages: number;
   /** False if the user had already left the conversation. */
   readonly isLeft: boolean;

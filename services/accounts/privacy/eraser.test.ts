@@ -27,6 +27,8 @@ describe('erasing an account', () => {
   /** The conversation at which to simulate the server being killed. */
   let diesAt: string;
   let quarantined = '';
+  /** The `deletedSinceMs` of the latest call for each conversation. */
+  const countedSince = new Map<string, number | undefined>();
   let noted: string[];
   let isBusy: boolean;
   let minutesPerTable: readonly number[];
@@ -85,7 +87,8 @@ describe('erasing an account', () => {
       holds: { listHolds: async () => held },
       chats: {
         list: async (userId) => chatsOf[userId] ?? [],
-        leave: async (_, conversation, _deletes, onProgress) => {
+        leave: async (_, conversation, deletion, onProgress) => {
+          countedSince.set(conversation, deletion?.deletedSinceMs);
           for (let minute = 0; minute < minutesPerChat; minute++) {
             await new Promise<void>((resolve) => time.after(MINUTE, resolve));
             onProgress();
@@ -94,7 +97,7 @@ describe('erasing an account', () => {
           if (conversation === diesAt) return new Promise(() => undefined);
           if (conversation === quarantined) throw quarantinedError('conversation');
           done.push(conversation);
-          return { ownMessages: 10, messages: 0, isLeft: true };
+          return { messages: 10, isLeft: true };
         },
         deleteDirectory: async () => {
           done.push('list');
@@ -131,6 +134,17 @@ describe('erasing an account', () => {
     minutesPerTable = [];
   });
 
+  it('counts the messages that a killed attempt deleted after its last saved count', async () => {
+    diesAt = 'b';
+    newEraser();
+    await time.advance(2000);
+    const savedMs = row.parts[0]?.timeMs ?? assert.fail();
+    diesAt = '';
+    newEraser();
+    await time.advance(10 * MINUTE);
+    assert.deepEqual([countedSince.get('a'), countedSince.get('b')], [row.askTimeMs, savedMs + 1]);
+  });
+
   it('leaves the other conversations while one is quarantined, and finishes after its release', async () => {
     quarantined = 'a';
     newEraser();
@@ -140,7 +154,6 @@ describe('erasing an account', () => {
     assert.deepEqual(before, ['b', 'c']);
     await time.advance(10 * MINUTE);
     assert.ok(done.includes('a') && done.includes('account'));
-    assert.equal(row.parts.find(({ what }) => what === 'messages')?.count, 30);
   });
 
   for (const [what, minutes, isReported] of [

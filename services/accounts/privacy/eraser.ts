@@ -137,11 +137,11 @@ export class Eraser extends QueueJob<ErasureClaim> {
   /** Returns false if the server is stopping. The next server resumes from the saved position. */
   async #leaveConversations(step: ClaimedErasure): Promise<boolean> {
     const { chats } = this.#options;
-    const { userId, messages: deletes, walked, askTimeMs } = step.row;
+    const { userId, messages: deletes, walked } = step.row;
     const isAgain = step.row.stage !== 'chats';
-    // The first walk counts a conversation's messages when it moves past the conversation, including the messages that
-    // an interrupted attempt has deleted.
-    const deletion = deletes ? { deletedSinceMs: isAgain ? undefined : askTimeMs } : undefined;
+    // An interrupted attempt may have deleted messages after it last saved their count.
+    const counted = step.row.parts.find(({ what }) => what === 'messages');
+    const deletedSinceMs = counted === undefined ? step.row.askTimeMs : counted.timeMs + 1;
     let isPostponed = false;
     for (const conversation of await chats.list(userId)) {
       if (this.isStopped) {
@@ -155,21 +155,20 @@ export class Eraser extends QueueJob<ErasureClaim> {
           (await this.#options.deleteIfCreated(userId, conversation))
         )
           step.add('channels and groups', 1);
-        const { ownMessages, messages, isLeft } = await chats.leave(
+        const { messages, isLeft } = await chats.leave(
           userId,
           conversation,
-          deletion,
+          deletes ? { deletedSinceMs } : undefined,
           step.checkpoint,
         );
-        step.add('messages', messages + (isAgain || !isPostponed ? ownMessages : 0));
-        if (!isAgain && !isPostponed) step.row = { ...step.row, walked: conversation };
+        step.add('messages', messages);
         step.add('conversations left', isLeft ? 1 : 0);
       } catch (error) {
         // The user leaves the other conversations now, and the erasure stays pending until the release.
         if (!isDelayedByQuarantine(error)) throw error;
         isPostponed = true;
       }
-      await step.save({});
+      await step.save(isAgain || isPostponed ? {} : { walked: conversation });
     }
     if (isPostponed) throw quarantinedError('conversation');
     return true;

@@ -69,14 +69,13 @@ export class LoggedChats implements UserConversations {
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
     const state = await broker.journal.readState(key, NEWEST);
-    if (state?.conversation === undefined) return { ownMessages: 0, messages: 0, isLeft: false };
+    if (state?.conversation === undefined) return { messages: 0, isLeft: false };
     const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
     const onDelete = (message: Plain<Message>): Promise<void> =>
       this.#release(key, message, state.held);
-    const ownMessages = deletion
+    let messages = deletion
       ? await deleteMessagesOf(broker, key, userId, { ...deletion, onDelete, onProgress })
       : 0;
-    let messages = 0;
     const members = await broker.listMembers(key);
     // An application's group does not need an owner, and the application decides who gets the role.
     if (kind === 'group' && !closed && creatorUserId !== SYSTEM_USER_ID)
@@ -95,10 +94,10 @@ export class LoggedChats implements UserConversations {
     // Non-members can still read an open channel.
     const isPublic = channel && !closed;
     if (!isPublic && !(await this.#hasLiveReader(others)) && !(await this.#isReadByBackend(key))) {
-      messages = await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
+      messages += await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
       if (!state.held) await this.#deps.releaseFiles(key);
     }
-    return { ownMessages, messages, isLeft: !forgotten.replayed };
+    return { messages, isLeft: !forgotten.replayed };
   }
 
   async deleteDirectory(userId: UserId): Promise<void> {

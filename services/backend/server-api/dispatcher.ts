@@ -178,7 +178,7 @@ export class ServerApiDispatcher implements ServerApiPort {
     if (etag !== '') headers['etag'] = `"${etag}"`;
     if (replayed || response.replayed === true) headers['idempotent-replayed'] = 'true';
     const encoded = await encodeInSlices(method.output, response);
-    return { ...(await this.#formatResponse(method, call, encoded, payer)), headers };
+    return { ...(await this.#formatResponse(call, encoded, payer)), headers };
   }
 
   #decodeSmallRequest(
@@ -217,7 +217,6 @@ export class ServerApiDispatcher implements ServerApiPort {
   }
 
   async #formatResponse(
-    method: ServerMethod,
     call: ServerApiCall,
     response: Uint8Array,
     { application, isRead }: Payer,

@@ -60,16 +60,13 @@ const AGAIN: Statement = {
   text: `update erasures set stage = 'rest', messages = messages or $2, due_at = least($3, now())
     where user_id = $1 and stage = 'done' returning user_id`,
 };
-/**
- * A worker that has claimed the erasure loses its claim. After the username's release, only the `rest` stage repeats.
- * Otherwise, the new walk counts the deleted messages again.
- */
+/** A worker that has claimed the erasure loses its claim. After the username's release, only the `rest` stage repeats. */
 const MARK_SPAMMER: Statement = {
   name: 'erasures_mark_spammer',
   text: `update erasures e set messages = true, is_spammer = true, walked = null, due_at = least($2, now()),
       stage = case when is_released then 'rest' else 'chats' end,
       parts = (select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(parts) p
-        where is_released or (p ->> 'what' <> $3 and not (e.messages and p ->> 'what' = 'messages')))
+        where is_released or p ->> 'what' <> $3)
     from (select username is null and username_key is null as is_released from users where user_id = $1) u
     where e.user_id = $1`,
 };

@@ -226,8 +226,8 @@ export type ListMessagesResponse = Message<"parley.client.v1.ListMessagesRespons
   samples: Sample[];
 
   /**
-   * True if fewer messages than requested were returned because of the size limit or an unavailable archive. The next
-   * page starts where this one ends.
+   * True if fewer messages than requested were returned because of the page's size, many skipped rows or an unavailable
+   * archive. The next page starts where this one ends.
    *
    * @generated from field: bool cut = 6;
    */
