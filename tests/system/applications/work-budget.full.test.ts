@@ -62,9 +62,10 @@ async function createRoom(given?: TestApplication): Promise<TestApplication> {
   return application;
 }
 
-async function assertLimited({ backend }: TestApplication): Promise<void> {
+async function assertLimited({ backend }: TestApplication, verb = 'PUT'): Promise<void> {
   const { status, json } = await backend.request<{ message: string; retryAfterMs: number }>(
-    'GET users/ada',
+    `${verb} users/ada`,
+    verb === 'PUT' ? {} : undefined,
   );
   assert.equal(status, 429);
   assert.match(json.message, /work budget.*PARLEY_APPLICATION_WORK_RATE/);
@@ -114,7 +115,7 @@ function budgetSuite(): void {
       const [heavy, calm] = [await createRoom(), await createRoom()];
       await heavy.backend.call('POST messages:batchSend', SINGLE);
       await assertLimited(heavy);
-      await calm.backend.call('GET users/ada');
+      await calm.backend.call('PUT users/ada', {});
     }),
   );
 
@@ -207,7 +208,7 @@ function budgetSuite(): void {
     besideUser(async () => {
       const { backend } = await createRoom(await fixture.openBuiltIn());
       await backend.call('POST messages:batchSend', BATCH);
-      await backend.call('GET users/ada');
+      await backend.call('PUT users/ada', {});
     }),
   );
 }
@@ -231,7 +232,7 @@ function largeCallSuite(): void {
   });
 
   it(
-    'returns a page unchanged on every transport, and counts its work',
+    'returns a page unchanged on every transport, and counts its work apart from sends',
     besideUser(async () => {
       await fixture.admin.setSettings({ set: [HIGHEST_RATE] });
       const heavy = await createRoom();
@@ -247,7 +248,8 @@ function largeCallSuite(): void {
         'GET conversations/room/messages',
       );
       assert.deepEqual(page.messages.at(-1)?.content, { message: { text: TEXT } });
-      await assertLimited(heavy);
+      await assertLimited(heavy, 'GET');
+      await heavy.backend.call('POST conversations/room/messages', { sender: 'ada', text: 'Hi' });
     }),
   );
 }
