@@ -120,8 +120,8 @@ export class DeferredAccounts {
     if (!this.#isEmbedded && !this.#isStopped) writeCachedKeys(this.#knownKeys, keys, stored);
   }
 
-  readonly refresh = (token: string): Promise<RefreshResult> =>
-    (this.#outageRefresh ?? this.identity).refresh(token);
+  readonly refresh = (token: string, isCurrentOnly = false): Promise<RefreshResult> =>
+    (this.#outageRefresh ?? this.identity).refresh(token, isCurrentOnly);
 
   async canCommit(): Promise<boolean> {
     return (await this.#monitor?.canCommit()) ?? false;

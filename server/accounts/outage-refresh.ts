@@ -53,7 +53,7 @@ export class OutageRefresh {
     for (const reject of this.#waiting) reject(uncheckedSessionError());
   }
 
-  async refresh(token: string): Promise<RefreshResult> {
+  async refresh(token: string, isCurrentOnly = false): Promise<RefreshResult> {
     const { opened, probe, isAlone } = this.#options;
     const identity = opened()?.identity;
     if (identity !== undefined && !isDependencyLost('database'))
@@ -61,7 +61,7 @@ export class OutageRefresh {
         return await new Promise((resolve, reject) => {
           this.#waiting.add(reject);
           void identity
-            .refresh(token)
+            .refresh(token, isCurrentOnly)
             .then(resolve, reject)
             .finally(() => this.#waiting.delete(reject));
         });
