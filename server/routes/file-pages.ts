@@ -116,7 +116,8 @@ export class FilePages implements HttpService {
     };
     if (getHeader(request, 'if-none-match') === etag) return { status: 304, headers };
     // Check before sending anything, because afterwards an error can only be signaled by closing the connection.
-    if (!(await files.hasFirstPart(key))) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
+    if (!(await files.isDownloadable(key)))
+      throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
     const range = parseRange(request.headers['range'], getHeader(request, 'if-range'), etag, size);
     const { from, until } = range ?? { from: 0, until: size };
     return {

@@ -378,8 +378,8 @@ export class Media {
         ? undefined
         : await tables.findRequest(owner, deriveThumbnailRequestId(row.requestId));
     // The thumbnail goes first, so that a repeated call still finds it through the photo.
-    for (const file of [thumbnail, row])
-      if (file !== undefined && !(await tables.hide(file.mediaId))) await uses.remove(file);
+    for (const file of thumbnail === undefined ? [row] : [thumbnail, row])
+      await ((await tables.hide(file.mediaId)) ? uses.endLinks(file) : uses.remove(file));
   }
 
   /** Stores a part uploaded through a gateway. The last part may be smaller than its declared size. */

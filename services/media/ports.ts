@@ -79,6 +79,8 @@ export interface FileStore {
   /** Assembles a file from its parts, which must all be stored. Idempotent. */
   finish(file: FileRef, parts: readonly Part[]): Promise<void>;
   createLink(file: FileRef, shown: ServeOptions): Promise<string>;
+  /** Ends the file's download links, or reverses that. The other methods still find the file. Idempotent. */
+  setLinksEnabled(file: FileRef, isEnabled: boolean): Promise<void>;
   read(file: FileRef, range?: ByteRange): AsyncIterable<Uint8Array>;
   /** Removes the file or its partial upload. Idempotent. */
   remove(file: FileRef): Promise<void>;

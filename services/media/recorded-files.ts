@@ -9,6 +9,8 @@ import type { FileRef } from './ports.ts';
 export interface RecordedFile {
   readonly mediaId: string;
   readonly file: FileRef;
+  /** True if only a legal hold keeps the file. */
+  readonly isDeleted: boolean;
 }
 
 interface ListOptions {
@@ -94,5 +96,5 @@ export function toRecordedFiles(row: Row): readonly RecordedFile[] {
   return [
     toFileRef({ mediaId, uploadId: '', sizeBytes: readNumber(row, 'size_bytes') }),
     ...renditions.map((rendition) => toRenditionRef({ mediaId }, rendition)),
-  ].map((file) => ({ mediaId, file }));
+  ].map((file) => ({ mediaId, file, isDeleted: row['state'] === 'gone' }));
 }

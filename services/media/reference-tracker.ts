@@ -160,6 +160,19 @@ export class ReferenceTracker {
     }
   }
 
+  /** Ends the download links of a deleted file whose contents must stay. If this fails, the links still expire. */
+  async endLinks(row: MediaRow): Promise<void> {
+    const { files, log } = this.#options;
+    try {
+      for (const file of [toFileRef(row), ...listRenditionRefs(row)])
+        await files.setLinksEnabled(file, false);
+    } catch (thrown) {
+      log.warn('the links of a deleted file work until they expire', {
+        reason: toParleyError(thrown).reason,
+      });
+    }
+  }
+
   /** A repeated send must keep pointing to the message that the first attempt committed. Returns 0 if there is none. */
   async #findEarlierAttempt({
     mediaIds: [mediaId],

@@ -46,7 +46,9 @@ function mergeMedia(merged: MergedTable): string[] {
   return [
     ...combine(merged, `n.state <> 'gone'`),
     // The revocation log has deleted these files again, so they are not lost.
-    'create temp table deleted_media on commit drop as select media_id from base_media where deleted_at is not null',
+    `create temp table deleted_media on commit drop as select media_id from base_media where deleted_at is not null
+      union select media_id from media where deleted_at is not null
+        and media_id not in (select (image ->> 'media_id')::uuid from undone_changes where kind = 'file.deleted')`,
     `update base_media b set state = 'gone' from file_events e
       where e.subject = b.media_id and e.type = 'media_deleted' and e.happened_at between ${baseAt} and ${at}`,
     `delete from base_media where state = 'uploading' or (state = 'gone' and not held) or created_at > ${endAt}`,

@@ -38,6 +38,8 @@ export class StoreHealth extends ProbedService {
       finish: (file, parts) => this.#call(() => store.finish(file, parts)),
       read: (file, range) => this.#read(store.read(file, range)),
       remove: (file) => this.#call(() => store.remove(file)),
+      setLinksEnabled: (file, isEnabled) =>
+        this.#call(() => store.setLinksEnabled(file, isEnabled)),
       has: (file) => this.#call(() => store.has(file)),
       readMarker: () => this.#call(() => store.readMarker()),
       writeMarker: (text) => this.#call(() => store.writeMarker(text)),

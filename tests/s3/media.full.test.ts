@@ -202,6 +202,24 @@ function testFiles(product: S3Product): void {
     assert.equal(headers.get('expires'), new Date(expiresMs).toUTCString());
   });
 
+  it('ends the links of a file that must stay, and removes it later', async () => {
+    const files = new S3Store(store.url, Date.now);
+    const keys = await store.listKeys();
+    const file = await storeFile(files, 'held');
+    const content = await buffer(files.read(file));
+    const expiresMs = Date.now() + 600_000;
+    const shown = { mimeType: 'text/plain', name: '', isInline: false, expiresMs };
+    const link = await files.createLink(file, shown);
+    for (const isEnabled of [false, false, true, false]) {
+      await files.setLinksEnabled(file, isEnabled);
+      assert.equal((await fetch(link)).status, isEnabled ? 200 : 404);
+      assert.ok(await files.has(file));
+      assert.deepEqual(await buffer(files.read(file)), content);
+    }
+    await files.remove(file);
+    assert.deepEqual(await store.listKeys(), keys);
+  });
+
   it('the test upload leaves nothing behind, and reports a wrong bucket, key or port', async () => {
     const keys = await store.listKeys();
     assert.equal(await checkBucket(store.url, 'https://chat.example.org'), undefined);

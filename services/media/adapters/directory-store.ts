@@ -7,6 +7,7 @@
  * - <key>.<part>.part: a part of an upload
  * - <key>.0.part.at<position>: a piece of a part that is still arriving
  * - <key>.0.part: exists while the upload is open, because URLs may outlive the upload
+ * - <key>.0.unlinked: exists while the file's download URLs must not work
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
@@ -269,10 +270,22 @@ export class DirectoryStore implements ProbedStore {
     await this.#drive.syncDirectory(dirname(this.#directory)).catch(() => undefined);
   }
 
-  async hasFirstPart(key: string): Promise<boolean> {
-    const file = await this.#openIfExists(this.#getPath(key, 1));
-    await file?.close();
-    return file !== undefined;
+  async setLinksEnabled({ key }: FileRef, isEnabled: boolean): Promise<void> {
+    const path = this.#getUnlinkedPath(key);
+    if (isEnabled) return this.#drive.rm(path);
+    const marker = await this.#drive.open(path, 'w').catch(ignoreMissing);
+    if (marker === undefined) return;
+    await marker.close();
+    await this.#drive.syncDirectory(dirname(path));
+  }
+
+  async isDownloadable(key: string): Promise<boolean> {
+    const exists = async (path: string): Promise<boolean> => {
+      const file = await this.#openIfExists(path);
+      await file?.close();
+      return file !== undefined;
+    };
+    return !(await exists(this.#getUnlinkedPath(key))) && exists(this.#getPath(key, 1));
   }
 
   async remove({ key }: FileRef): Promise<void> {
@@ -310,6 +323,10 @@ export class DirectoryStore implements ProbedStore {
 
   #openIfExists(path: string): Promise<DriveFile | undefined> {
     return this.#drive.open(path, 'r').catch(ignoreMissing);
+  }
+
+  #getUnlinkedPath(key: string): string {
+    return `${this.#getPath(key, 0)}.unlinked`;
   }
 
   #getPiecePath(key: string, position: number): string {

@@ -1,7 +1,8 @@
 /**
  * Stores files in an S3 bucket. Clients upload parts and download files using presigned URLs. If the store supports
  * SHA-256 checksums on parts, each upload URL requires the part's hash. We probe for checksum support before the first
- * upload. The pieces of a part are temporary objects named `pieces/<key>.<position>`.
+ * upload. The pieces of a part are temporary objects named `pieces/<key>.<position>`. A presigned URL cannot be revoked,
+ * so a file whose links must end is moved to `<key>.unlinked`.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -13,6 +14,7 @@ import {
   DeleteObjectCommand,
   GetBucketEncryptionCommand,
   GetObjectCommand,
+  type GetObjectCommandOutput,
   HeadObjectCommand,
   ListObjectsV2Command,
   ListPartsCommand,
@@ -20,6 +22,7 @@ import {
   type S3Client,
   S3ServiceException,
   UploadPartCommand,
+  UploadPartCopyCommand,
   type _Object as StoredObject,
   type Part as StoredPart,
   type UploadPartCommandInput,
@@ -60,6 +63,9 @@ const UNCHECKED = 'unchecked:';
 const PIECES = 'pieces/';
 /** A bucket may hold other data under the same prefix. */
 const PIECE_KEY = /^pieces\/([\w-]+-)?[\da-f-]{36}\.\d+$/;
+const UNLINKED = '.unlinked';
+/** The store copies this much well within the deadline. */
+const COPY_BYTES = 128 * 1024 * 1024;
 const DEADLINE_MS = 20_000;
 /** Allows for the library's three attempts and the pauses between them. */
 const DEADLINES_PER_CALL = 4;
@@ -234,10 +240,45 @@ export class S3Store implements ProbedStore {
     return getSignedUrl(this.#client, command, { signingDate, expiresIn: LINK_TTL_MS / 1000 });
   }
 
+  async setLinksEnabled({ key }: FileRef, isEnabled: boolean): Promise<void> {
+    const [from, to] = isEnabled ? [key + UNLINKED, key] : [key, key + UNLINKED];
+    const sizeBytes = await this.#readSize(from);
+    if (sizeBytes === undefined) return;
+    await this.#copyObject(from, { key: to, sizeBytes });
+    await this.#deleteObject(from);
+  }
+
+  /** Copies in parts, because a single request is limited to 5 GiB. */
+  async #copyObject(from: string, to: Omit<FileRef, 'uploadId'>): Promise<void> {
+    const file = { ...to, uploadId: await this.#createUpload(to.key, false) };
+    try {
+      for (let at = 0; at < to.sizeBytes; at += COPY_BYTES) {
+        const range = `bytes=${at}-${Math.min(at + COPY_BYTES, to.sizeBytes) - 1}`;
+        const command = new UploadPartCopyCommand({
+          ...this.#toUploadParams(file),
+          PartNumber: at / COPY_BYTES + 1,
+          CopySource: `${this.#bucket}/${from}`,
+          // AWS rejects a range for a source of up to 5 MB.
+          CopySourceRange: to.sizeBytes > COPY_BYTES ? range : undefined,
+        });
+        await this.#call((options) => this.#client.send(command, options));
+      }
+      await this.#completeUpload(file);
+    } catch (error) {
+      await this.#abort(file).catch(() => undefined);
+      throw error;
+    }
+    if ((await this.#readSize(to.key)) !== to.sizeBytes)
+      throw toStoreError(new DOMException('the copy is incomplete', 'IncompleteCopy'));
+  }
+
   async *read({ key }: Pick<FileRef, 'key'>, range?: ByteRange): AsyncGenerator<Uint8Array> {
     const Range = range === undefined ? undefined : `bytes=${range.from}-${range.until - 1}`;
-    const command = new GetObjectCommand({ ...this.#toObjectParams(key), Range });
-    const { Body } = await this.#call(() => this.#client.send(command));
+    const get = (name: string): Promise<GetObjectCommandOutput> =>
+      this.#call(() =>
+        this.#client.send(new GetObjectCommand({ ...this.#toObjectParams(name), Range })),
+      );
+    const { Body } = (await get(key).catch(ignoreMissing)) ?? (await get(key + UNLINKED));
     if (!(Body instanceof Readable)) return;
     const stalled = (): void =>
       void Body.destroy(new DOMException('the download stalled', 'TimeoutError'));
@@ -261,7 +302,7 @@ export class S3Store implements ProbedStore {
       await this.#abort(file);
       await this.#removePieces(file);
     }
-    await this.#deleteObject(file.key);
+    await Promise.all([this.#deleteObject(file.key), this.#deleteObject(file.key + UNLINKED)]);
   }
 
   async #removePieces({ key, sizeBytes }: FileRef): Promise<void> {
@@ -292,11 +333,15 @@ export class S3Store implements ProbedStore {
   }
 
   async has({ key, sizeBytes }: FileRef): Promise<boolean> {
+    return ((await this.#readSize(key)) ?? (await this.#readSize(key + UNLINKED))) === sizeBytes;
+  }
+
+  async #readSize(key: string): Promise<number | undefined> {
     const command = new HeadObjectCommand(this.#toObjectParams(key));
     const head = await this.#call((options) => this.#client.send(command, options)).catch(
       ignoreMissing,
     );
-    return head?.ContentLength === sizeBytes;
+    return head?.ContentLength;
   }
 
   /** Returns true if the store reports that it has encrypted this object. */

@@ -102,6 +102,7 @@ export class StoreGuard {
           this.#options.onFileStored?.({ key: file.key, uploadId: '', sizeBytes });
         },
         createLink: files.createLink.bind(files),
+        setLinksEnabled: files.setLinksEnabled.bind(files),
         read: files.read.bind(files),
         has: files.has.bind(files),
         readMarker: files.readMarker.bind(files),

@@ -70,6 +70,7 @@ export function discardFileWrites(store: FileStore): FileStore {
   return forwardFileStore(store, {
     ...{ put: discard, finish: discard, remove: discard, writeMarker: discard },
     pieces: { ...store.pieces, put: discard, remove: discard, removeOrphans: discard },
+    setLinksEnabled: discard,
     begin: () => Promise.resolve(''),
     createPartLink: () => Promise.reject(new Error('a dry run accepts no uploads')),
   });

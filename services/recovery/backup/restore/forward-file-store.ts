@@ -13,6 +13,7 @@ export function forwardFileStore(store: FileStore, overrides: Partial<FileStore>
     limitLinkExpiry: (wantedMs) => store.limitLinkExpiry(wantedMs),
     listParts: (file) => store.listParts(file),
     createLink: (file, shown) => store.createLink(file, shown),
+    setLinksEnabled: (file, isEnabled) => store.setLinksEnabled(file, isEnabled),
     read: (file, range) => store.read(file, range),
     has: (file) => store.has(file),
     readMarker: () => store.readMarker(),

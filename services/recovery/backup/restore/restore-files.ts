@@ -68,10 +68,13 @@ export async function restoreFiles(
 async function restoreFile(
   options: RestoreFilesOptions,
   indexes: readonly FileIndex[],
-  { file }: RecordedFile,
+  { file, isDeleted }: RecordedFile,
 ): Promise<Outcome> {
   const { store } = options.files;
-  if ((await store?.has(file)) === true) return 'present';
+  if (store !== undefined && (await store.has(file))) {
+    await store.setLinksEnabled(file, !isDeleted);
+    return 'present';
+  }
   for (const index of indexes) {
     const entries = await findStoredFile(index, file);
     if (entries === undefined) continue;
@@ -81,8 +84,10 @@ async function restoreFile(
         'the backup contains uploaded files, but this node has no file store: set PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL as on the gateways',
       );
     const content = readContent(options, entries);
-    if ((await writeWholeFile(store, file.key, content).catch(ignoreDamage)) !== undefined)
-      return 'written';
+    if ((await writeWholeFile(store, file.key, content).catch(ignoreDamage)) === undefined)
+      continue;
+    if (isDeleted) await store.setLinksEnabled(file, false);
+    return 'written';
   }
   return indexes.some((index) => index.has(toDeletedPath(file))) ? 'deleted' : 'missing';
 }
