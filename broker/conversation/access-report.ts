@@ -15,6 +15,7 @@ import {
   pickStricter,
   readRules,
 } from './access-rules.ts';
+import { readApplicationData } from './application-data.ts';
 import type { ApplyContext } from './apply-context.ts';
 import type { ApplyResult, Restriction } from './contract.ts';
 import { isExpiredOrUsedUp, readInvitations } from './invitations.ts';
@@ -39,7 +40,7 @@ export const ACCESS_BY_COMMAND: Readonly<Record<keyof typeof COMMAND_KIND, Decis
   closeConversation: true,
   setMyState: PRIVATE,
   setBlock: 'the accounts database logs the block',
-  trim: 'expiry, retention and erasure run again after a restore',
+  trim: 'expiry, retention and erasure run again after a restore, and other trims request a report',
   hideMessage: PRIVATE,
   createInvite: 'it replaces only an invitation that has ended',
   revokeInvite: true,
@@ -85,7 +86,7 @@ interface StateBefore {
   readonly restriction: Restriction | undefined;
 }
 
-/** Adds the report to the result of a send that deleted a message. */
+/** Adds the report to the result of a send or trim that deleted a message. */
 export function reportDeletion(context: ApplyContext, applied: ApplyResult): ApplyResult {
   const target = context.targets.get(context.live.resident, applied.overlay?.sequence ?? 0);
   if (target === undefined) return applied;
@@ -205,7 +206,19 @@ function describeRestriction(
   if (changesMute && mutedUntilMs > clockMs) kind = 'member.muted';
   if (changesBan && isBanned) kind = 'member.banned';
   const changed = { ...(changesBan && { isBanned }), ...(changesMute && { mutedUntilMs }) };
-  return [{ ...removal, kind, userId: encodeId('usr', user), ...changed }];
+  return [{ ...removal, kind, userId: encodeId('usr', user), ...changed, ...describeOrigin(live) }];
+}
+
+/** Only a conversation with a derived ID can be created again after a restore has lost it. */
+function describeOrigin(live: ApplyContext['live']): Pick<AccessChange, 'origin'> {
+  const { header } = live;
+  if (!header.isDirect) return readApplicationData(header).key === '' ? {} : { origin: 'key' };
+  // A third slot belongs to the system user.
+  const userIds = Array.from({ length: Math.min(header.slotCount, 2) }, (_, slot) => {
+    live.seekMember(slot);
+    return encodeId('usr', live.member.user);
+  });
+  return { origin: userIds };
 }
 
 function describeRules(rules: Partial<AccessRules>): readonly AccessChange[] {

@@ -24,8 +24,10 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { deleteConversation, eraseNextRows } from './deletion.ts';
+import { initDirect } from './direct.ts';
 import { checkEncryptableMembers } from './enable-encryption.ts';
-import { HEADER_FLAG } from './header.ts';
+import { FEATURE_LEVEL } from './features.ts';
+import { HEADER_FLAG, HEADER_KIND } from './header.ts';
 import {
   groupGuestsByInvitation,
   isExpiredOrUsedUp,
@@ -51,7 +53,10 @@ type Step<Name> = Extract<AccessStep, { readonly is: Name }>;
 export function applyAccessStep(context: ApplyContext, command: ReapplyAccessCommand): ApplyResult {
   const { header, isCreated } = context.live;
   const { step, createTimeMs } = command;
-  if (!isCreated || !isZero(command.caller)) return reject(context, unknownConversationError());
+  if (!isZero(command.caller)) return reject(context, unknownConversationError());
+  const isLater = !isCreated || (header.isDeleted && header.createTimeMs < createTimeMs);
+  if (isLater && step.is === 'restrict') return restrictInAdvance(context, step);
+  if (!isCreated) return reject(context, unknownConversationError());
   if (step.is === 'endAllInvites') return endAllInvites(context, step);
   if (!supportsApplications(context))
     return reject(context, createRejection('FEATURE_DISABLED', "the backup's version is too old"));
@@ -159,6 +164,20 @@ function restrict(context: ApplyContext, step: Step<'restrict'>): ApplyResult {
   return removes
     ? removeMembers(context, [user])
     : { conversation, answer: registerResult(context) };
+}
+
+/** Stores the restriction of a conversation that the restored state lacks, so that it applies if the conversation is created again. */
+function restrictInAdvance(context: ApplyContext, step: Step<'restrict'>): ApplyResult {
+  const { live, conversation, settings, nowMs } = context;
+  const { origin } = step;
+  if (origin === undefined || settings.featureLevel < FEATURE_LEVEL.restoredBans)
+    return { conversation, answer: { is: 'commit', sequence: 0, timeMs: nowMs, replayed: true } };
+  if (!live.isKnown) {
+    if (origin === 'key') live.create(HEADER_KIND.group, nowMs);
+    else initDirect(context, toUser(origin[0] ?? ''), toUser(origin.at(-1) ?? ''));
+    live.markHeaderDirty();
+  }
+  return restrict(context, step);
 }
 
 function endMembership(context: ApplyContext, step: Step<'endMembership'>): ApplyResult {

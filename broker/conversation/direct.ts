@@ -91,7 +91,7 @@ function toggleMarkerFreeze(context: ApplyContext): readonly Uint8Array[] {
   return [];
 }
 
-function initDirect(context: ApplyContext, one: Uint8Array, other: Uint8Array): void {
+export function initDirect(context: ApplyContext, one: Uint8Array, other: Uint8Array): void {
   const { live, nowMs } = context;
   live.create(HEADER_KIND.direct, nowMs);
   const [lower, higher] = compareBytes(one, other) <= 0 ? [one, other] : [other, one];

@@ -49,6 +49,8 @@ export const FEATURE_LEVEL = {
   syncedFollows: 12,
   /** Threads record unread mentions, and unread threads are stored after they leave the thread index. */
   unreadThreads: 13,
+  /** A conversation that is not created yet can have bans and mutes, which a restore has applied. */
+  restoredBans: 13,
 } as const;
 
 /**

@@ -101,15 +101,15 @@ export function bannedError(user: Uint8Array): Rejection {
 }
 
 /**
- * Checks the member at the cursor. The error reuses a final reason, because clients retry a reason that they
+ * Checks `user`, or the member at the cursor. The error reuses a final reason, because clients retry a reason that they
  * do not know and would deliver the message when the mute ends.
  */
-export function checkMute({
-  live,
-  clockMs,
-}: Pick<ApplyContext, 'live' | 'clockMs'>): Rejection | undefined {
-  if (!live.header.hasRestrictions) return undefined;
-  const restriction = findRestriction(live.header, live.member.user);
+export function checkMute(
+  { live, clockMs }: Pick<ApplyContext, 'live' | 'clockMs'>,
+  user?: Uint8Array,
+): Rejection | undefined {
+  if (!live.isKnown || !live.header.hasRestrictions) return undefined;
+  const restriction = findRestriction(live.header, user ?? live.member.user);
   // A banned user remains a member only in a direct conversation.
   if (restriction?.isBanned === true && live.header.isDirect)
     return createRejection(

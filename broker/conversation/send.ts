@@ -146,7 +146,10 @@ function applyFirst(context: ApplyContext, sending: SendContext): ApplyResult {
   // A gateway lets a send through if it cannot look up the recipient.
   if (isSystemCaller(context, send.peer) || isSystemCaller(context, send.caller))
     return reject(context, createRejection('USER_UNKNOWN', 'user not found'));
-  const forbidden = checkFirstSend(context, send) ?? checkThrottle(context, sending);
+  const forbidden =
+    checkMute(context, send.caller) ??
+    checkFirstSend(context, send) ??
+    checkThrottle(context, sending);
   if (forbidden !== undefined) return reject(context, forbidden);
   const members = createDirect(context, send.caller, send.peer);
   const isSealed = send.bodyKind === BODY_KIND.sealed;

@@ -28,7 +28,7 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { checkIsGroup, checkVersion, dedupeUsers, setClosed } from './group.ts';
-import { HEADER_FLAG, SETTINGS_BIT } from './header.ts';
+import { HEADER_FLAG, HEADER_KIND, SETTINGS_BIT } from './header.ts';
 import { endUserInvitations } from './invite-commands.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { appendMemberFact, joinWithoutInviter } from './membership.ts';
@@ -51,7 +51,7 @@ export function applySystemCommand(context: ApplyContext, command: SystemCommand
   const isDeleted = live.isKnown && live.header.isDeleted;
   if (
     command.kind === COMMAND_KIND.upsertGroup &&
-    (!live.isKnown || isDeleted) &&
+    (!live.isKnown || isDeleted || (!live.isCreated && live.header.kind === HEADER_KIND.group)) &&
     command.ifVersion === undefined
   )
     return createKeyedGroup(context, command);

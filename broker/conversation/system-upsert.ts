@@ -32,6 +32,7 @@ import { checkEncryptableMembers } from './enable-encryption.ts';
 import { checkIsGroup, dedupeUsers, groupFullError } from './group.ts';
 import { HEADER_KIND, SETTINGS_BIT } from './header.ts';
 import { checkProperties, setProperties } from './properties.ts';
+import { checkBans } from './restrictions.ts';
 import {
   operatorRetentionError,
   readDescription,
@@ -61,12 +62,16 @@ export function createKeyedGroup(context: ApplyContext, command: UpsertGroupComm
     return reject(context, groupFullError(settings.membersMax));
   if (extension?.encrypt === true)
     return reject(context, badField('encryption', 'requires an existing group: create it first'));
-  if (live.isKnown) {
+  // The group can already have bans, which a restore has applied.
+  const banned = live.isKnown ? checkBans(live.header, users) : undefined;
+  if (banned !== undefined) return reject(context, banned);
+  if (live.isCreated) {
     const invalid = checkKeyReuse(context) ?? checkExtension(context, command);
     if (invalid !== undefined) return reject(context, invalid);
     clearDeletion(context);
   } else {
-    live.create(HEADER_KIND.group, timeMs);
+    if (!live.isKnown) live.create(HEADER_KIND.group, timeMs);
+    live.header.createTimeMs = timeMs;
     live.header.creator = caller;
   }
   setSettings(context, INITIAL_SETTINGS);

@@ -6,6 +6,7 @@
  */
 import { NO_ID, type TrimCommand } from '../../core/commands/command.ts';
 import { isMessage, RowView } from '../../core/commands/row.ts';
+import { reportDeletion } from './access-report.ts';
 import {
   appendFacts,
   commitResult,
@@ -30,7 +31,9 @@ export function applyTrim(context: ApplyContext, command: TrimCommand): ApplyRes
   if (!command.deletes)
     return header.isDeleted ? noopResult(context) : trimThrough(context, command.through);
   const { from: sequence, dueMs } = command;
-  const applied = deleteOne(context, sequence);
+  const deleted = deleteOne(context, sequence);
+  const isReported = command.through === 0 && deleted.overlay !== undefined;
+  const applied = isReported ? reportDeletion(context, deleted) : deleted;
   return dueMs === 0 ? applied : { ...applied, notDue: { sequence, dueMs } };
 }
 

@@ -151,7 +151,7 @@ function applyDirectTimer(context: ApplyContext, command: UpdateConversationComm
     !isSystemUser(peer) &&
     sameBytes(directConversationRaw(caller, peer), conversation);
   const forbidden = creates
-    ? undefined
+    ? checkMute(context, caller)
     : (checkMembership(context, caller) ??
       checkVersion(context, command) ??
       checkWritable(live.header) ??

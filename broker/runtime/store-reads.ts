@@ -41,6 +41,8 @@ import type { FollowedThread } from '../conversation/thread-index.ts';
 import type { EvictedThreads, ThreadFollower } from './rows/evicted-threads.ts';
 import type { Overlays, StoredOverlay } from './rows/overlays.ts';
 import { ReadMeter } from './read-meter.ts';
+import { hideIfOverdue } from './trims/overdue-rows.ts';
+import { getRetentionMs } from '../../core/rules/retention.ts';
 import type { Shard } from './shard/shard.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
@@ -74,6 +76,7 @@ interface ReadableShard {
   readonly channels: ChannelIndex;
   readonly groups: GroupIndex;
   readonly quarantine: QuarantineTable;
+  readonly isTrimmed: boolean;
   getUnflushedChanges(after: number): UnflushedChanges;
 }
 
@@ -83,6 +86,7 @@ export interface StoreReadsDependencies {
   /** The configured epoch. No shard has a later one. */
   readonly epoch?: number;
   readonly limits?: { readonly historyMs: number };
+  readonly getStartMs?: () => number;
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
@@ -109,15 +113,21 @@ export class StoreReads {
   readonly #deps: StoreReadsDependencies;
   /** The state that all of a store's queries share. */
   readonly #shared: SharedState;
+  #overdueAtMs = 0;
 
   constructor(deps: StoreReadsDependencies, shared: SharedState = { epoch: 0, storedReads: 0 }) {
     this.#deps = deps;
     this.#shared = shared;
   }
 
-  /** Returns the same reads with a meter of their own. */
-  forQuery(): StoreReads {
-    return new StoreReads(this.#deps, this.#shared);
+  /**
+   * Returns the same reads with a meter of their own. Until a shard has been trimmed, they can hide the messages whose
+   * life had ended when the store started.
+   */
+  forQuery({ hidesOverdue = false } = {}): StoreReads {
+    const reads = new StoreReads(this.#deps, this.#shared);
+    if (hidesOverdue) reads.#overdueAtMs = this.#deps.getStartMs?.() ?? 0;
+    return reads;
   }
 
   /** All shards share one epoch, but a shard that this store does not hold has none. That may be the first shard. */
@@ -541,12 +551,30 @@ export class StoreReads {
     return view === undefined ? undefined : toExtent(view, this.meter);
   }
 
-  /** Returns rows [from, through] with their overlays. */
-  async #readCurrentRows(
+  #readCurrentRows(
     extent: Extent,
     from: number,
     through: number,
     readOverlays: 'readOverlays' | 'readOverlaysOnce' = 'readOverlays',
+  ): Promise<CurrentRow[]> {
+    const rows = this.#readWithOverlays(extent, from, through, readOverlays);
+    return this.#overdueAtMs === 0 || this.#getShardById(extent.conversation).isTrimmed
+      ? rows
+      : rows.then((read) => this.#hideOverdue(extent.conversation, read));
+  }
+
+  async #hideOverdue(raw: Uint8Array, rows: CurrentRow[]): Promise<CurrentRow[]> {
+    const view = this.#getShardById(raw).machine.view(raw) ?? (await this.loadConversation(raw));
+    const keptMs = view === undefined ? 0 : getRetentionMs(view.keeping, this.historyMs);
+    return rows.map((row) => hideIfOverdue(row, this.#overdueAtMs, keptMs));
+  }
+
+  /** Returns rows [from, through] with their overlays. */
+  async #readWithOverlays(
+    extent: Extent,
+    from: number,
+    through: number,
+    readOverlays: 'readOverlays' | 'readOverlaysOnce',
   ): Promise<CurrentRow[]> {
     if (from > through) return [];
     this.meter.countRows(through - from + 1);

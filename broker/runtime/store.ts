@@ -445,7 +445,11 @@ export class Store implements Metered {
         this.#peers.awaitDelivery(replica, question, answered),
     });
     const { epoch } = this.options.settings;
-    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits, epoch, limits });
+    const startMs = clock.nowMs();
+    // The clock may have been ahead at the start.
+    const getStartMs = (): number => Math.min(startMs, clock.nowMs());
+    const readable = { state, shards: units, local, waits, epoch, limits, getStartMs };
+    this.#reads = new StoreReads({ ...deps, ...readable });
     this.gateways.serve({
       ...deps,
       ...arrays,

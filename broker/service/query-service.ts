@@ -2,6 +2,7 @@
  * Handles gateway queries: public API reads and the store's part of Resume (link.proto). Every read waits for its
  * shard's read index, so that it sees everything committed before the request.
  */
+import { isZero } from '../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
@@ -82,7 +83,8 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
           log.error('a query failed', { method: query.method, cause: String(error.cause) });
         reply.error(error);
       };
-      const metered = reads.forQuery();
+      // Internal services, such as backups and held exports, read what is stored.
+      const metered = reads.forQuery({ hidesOverdue: !isZero(query.caller) });
       service.handle(query, metered).then(({ encode, index }) => {
         let response: Uint8Array;
         try {

@@ -13,7 +13,7 @@ import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { testId } from '../conversation/test-kit.ts';
 import { ANA, BO, CEM, createGroup, buildMessage } from '../runtime/testing/test-commands.ts';
 import { decodeRowRecord, type TestGateway } from '../runtime/testing/test-gateway.ts';
-import { TestNode } from '../runtime/testing/test-node.ts';
+import { advanceTime, TestNode } from '../runtime/testing/test-node.ts';
 import { queryStore } from './testing/query-store.ts';
 
 const contents = getCodec(ContentSchema);
@@ -124,5 +124,40 @@ describe('an edit of a message sent before a member joined', () => {
     const conversations = [{ conversation: GROUP, after: 4 }];
     const { notices } = await queryStore(node, NO_ID, NOTICES, { conversations });
     assert.deepEqual(notices[0]?.messages, []);
+  });
+});
+
+describe('messages whose life ended while the store was stopped', () => {
+  it('are hidden from users from the first request, and from services once they are deleted', async () => {
+    const node = await TestNode.create({ limits: { historyMs: 3_600_000 } });
+    const send = async (n: number, text: string, more: object = {}): Promise<void> => {
+      const body = contents.encode({ message: { text: { body: text } } });
+      node.connectGateway().command(buildMessage(n, { to: GROUP, body, ...more }));
+      await node.time.settle();
+    };
+    const listTexts = async (user: Uint8Array): Promise<string[]> => {
+      const listed = await queryStore(node, user, LIST, { conversationId });
+      const { rows } = await queryStore(node, user, ROWS, { conversationId });
+      const text = JSON.stringify([listed, rows], (_, value: unknown) =>
+        value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value,
+      );
+      return ['old', 'timed', 'edited', 'fresh'].filter((word) => text.includes(`${word} text`));
+    };
+    node.connectGateway().command(createGroup(REQUEST, [BO]));
+    await send(1, 'old text');
+    node.time.wallOffsetMs += 1_800_000;
+    await node.restart();
+    await send(2, 'timed text', { expireAfterS: 60 });
+    const edit = { target: { sequence: 3 }, message: { text: { body: 'edited text' } } };
+    await send(3, '', { body: contents.encode({ edit }), bodyKind: BODY_KIND.edit, target: 3 });
+    await send(4, 'fresh text');
+    assert.deepEqual(await listTexts(BO), ['old', 'timed', 'edited', 'fresh']);
+
+    node.time.wallOffsetMs += 1_900_000;
+    await node.restart();
+    assert.deepEqual(await listTexts(BO), ['fresh']);
+    assert.deepEqual(await listTexts(NO_ID), ['old', 'timed', 'edited', 'fresh']);
+    await advanceTime(node, 75_000);
+    for (const user of [BO, NO_ID]) assert.deepEqual(await listTexts(user), ['fresh']);
   });
 });

@@ -64,6 +64,8 @@ export interface AccessChange {
   readonly wasOwner?: true;
   readonly isBanned?: boolean;
   readonly mutedUntilMs?: number;
+  /** With a ban or mute, what the conversation's ID derives from: a backend's key, or the users of a direct conversation. */
+  readonly origin?: 'key' | readonly string[];
   /** The invitations that ended with the user's membership or role. */
   readonly endedInviteIds?: readonly string[];
   readonly rules?: Partial<AccessRules>;
@@ -92,7 +94,7 @@ export type AccessStep =
   | { readonly is: 'endAllInvites'; readonly secret: string }
   | ({ readonly is: 'restrict'; readonly userId: string } & Pick<
       AccessChange,
-      'isBanned' | 'mutedUntilMs'
+      'isBanned' | 'mutedUntilMs' | 'origin'
     >)
   | (MemberStep<'endMembership'> & {
       readonly change: 'left' | 'removed';

@@ -201,6 +201,7 @@ const PERSONAL_DATA: Readonly<Record<string, Coverage>> = {
   revocations: 'copy',
   admin_notices: 'internal',
   calls: 'transient',
+  created_accounts: 'transient',
   email_queue: 'transient',
   keyed_requests: 'transient',
   missed_messages: 'transient',

@@ -104,6 +104,8 @@ export class ShardUnit implements FlushableShard {
   readonly erasures: Erasures = new Erasures();
   readonly held: HeldRows = new HeldRows();
   readonly due: ExpiryIndex;
+  /** True once this store's trimmer has checked the whole shard for messages past their life. */
+  isTrimmed = false;
   readonly channels: ChannelIndex;
   readonly groups: GroupIndex = new GroupIndex();
   readonly quarantine: QuarantineTable;

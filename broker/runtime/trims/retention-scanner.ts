@@ -104,12 +104,14 @@ export class RetentionScanner {
       .map(({ delivered }) => delivered)
       .sort((a, b) => b - a);
     const from = Math.max(view.firstKept, second + 1);
-    yield* this.#scanRows(raw, from, last, ({ sequence, row }, now) => {
+    const scan = this.#scanRows(raw, from, last, ({ sequence, row }, now) => {
       const { sender } = new RowView(row);
       const counter = now.computeReceipts({ from: sequence, through: sequence });
       const { of, delivered } = counter.counts(sequence, sender, sender);
       return of > 0 && delivered === 0 && !isImported(new RowView(row));
     });
+    // These deletions are logged, because after a restore a recipient could receive the message before the next scan.
+    for await (const trims of scan) yield trims.map((trim) => ({ ...trim, through: 0 }));
   }
 
   async *#scanRows(

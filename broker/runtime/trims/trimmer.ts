@@ -80,19 +80,30 @@ export class Trimmer {
   async #runRound(): Promise<void> {
     const { local, old, clock, stamps } = this.#deps;
     const { units } = local;
+    const leaderStarts = new Map(
+      units.filter((unit) => this.#canContinue(unit)).map((unit) => [unit, unit.shard.ledSince]),
+    );
     for (const unit of units)
       if (this.#canContinue(unit)) await this.#trimExpired(unit, stamps.now());
-    if (clock.monotonicMs() >= this.#nextRetentionMs && stamps.isConfirmed) {
-      this.#nextRetentionMs = clock.monotonicMs() + OWN_EVERY_MS;
-      for (const unit of units) await this.#trimByRetention(unit, stamps.now());
+    if (!stamps.isConfirmed) return;
+    const scansShards = old.isAsked && clock.monotonicMs() >= this.#nextShardScanMs;
+    if (!scansShards && clock.monotonicMs() < this.#nextRetentionMs) return;
+    this.#nextRetentionMs = clock.monotonicMs() + OWN_EVERY_MS;
+    for (const unit of units) await this.#trimByRetention(unit, stamps.now());
+    if (scansShards && stamps.isConfirmed) {
+      this.#nextShardScanMs = clock.monotonicMs() + OLD_EVERY_MS;
+      for (const unit of units) await this.#trimShard(unit);
+    } else if (old.isAsked) return;
+    for (const [unit, ledSince] of leaderStarts)
+      if (this.#canContinue(unit) && unit.shard.ledSince === ledSince) unit.isTrimmed = true;
+  }
+
+  async #trimShard(unit: ShardUnit): Promise<void> {
+    const { old, stamps } = this.#deps;
+    for await (const trims of old.scanShard(unit, stamps.now())) {
+      if (!this.#canContinue(unit)) return;
+      await this.#propose(unit, trims);
     }
-    if (!old.isAsked || clock.monotonicMs() < this.#nextShardScanMs || !stamps.isConfirmed) return;
-    this.#nextShardScanMs = clock.monotonicMs() + OLD_EVERY_MS;
-    for (const unit of units)
-      for await (const trims of old.scanShard(unit, stamps.now())) {
-        if (!this.#canContinue(unit)) break;
-        await this.#propose(unit, trims);
-      }
   }
 
   #canContinue(unit: ShardUnit): boolean {

@@ -221,6 +221,11 @@ describe('history past its retention period', () => {
       (await readRows(node)).map(({ row }) => new RowView(row).sender)[0],
       testId(1),
     );
+    const { reads } = node.store;
+    const logged = await node.until(
+      reads.readAccess(reads.getShard(DIRECT), { after: 0, epoch: 0 }),
+    );
+    assert.equal(logged.values.length, 1, 'a restore must delete the message again');
   });
 
   it('is not deleted as undelivered if it was imported, or if a backend reads it', async () => {

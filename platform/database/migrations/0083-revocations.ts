@@ -2,7 +2,8 @@ import type { Migration } from '../migrate.ts';
 
 /**
  * Adds the revocation log, and the span of time in which it lacks no entry. `position` is assigned before the commit, so
- * the copy to the backup destination follows `copy_order`, which is assigned afterward.
+ * the copy to the backup destination follows `copy_order`, which is assigned afterward. The two queues hold the
+ * changes that become entries only when the log is copied.
  */
 export const REVOCATIONS: Migration = {
   number: 83,
@@ -24,6 +25,18 @@ export const REVOCATIONS: Migration = {
     create index revocations_copy_order on revocations (copy_order);
     create index revocations_happened_at on revocations (happened_at);
     create index revocations_user on revocations (user_id) where user_id is not null;
+    create index revocations_queued on revocations (happened_at) where kind in ('session.refreshed', 'account.created');
+
+    create table refreshed_sessions (
+      session_id uuid primary key,
+      refresh_count bigint not null,
+      key_generation integer,
+      queued_at timestamptz not null default now()
+    );
+    create table created_accounts (
+      user_id uuid primary key,
+      queued_at timestamptz not null default now()
+    );
 
     create table revocation_span (
       is_only boolean primary key default true check (is_only),

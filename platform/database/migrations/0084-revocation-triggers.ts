@@ -25,7 +25,6 @@ const LINK = 'user_id,is_locked,lock_cause,limited_since,encrypted_grant';
 const CLAIM = 'revoked_at,old_codes_ended,encrypted_email';
 const APPLICATION = 'name,encrypted,version,created_at,changed_at';
 const CONTACT = 'sealed,changed_at,is_over';
-const ACCOUNT = `user_id,kind,sealed,username_key,is_username_chosen,external_key,external_sealed,status,reads_privacy,last_seen_privacy,created_at,updated_at,suspended_at,version`;
 
 // biome-ignore format: one line for each trigger
 const WATCHED: Readonly<Record<string, WatchedTable>> = {
@@ -132,6 +131,7 @@ const WATCHED: Readonly<Record<string, WatchedTable>> = {
   ] },
   scheduled_items: { key: 'user_id,item_id', owner: 'user_id', triggers: [
     ['scheduled-message.canceled', 'update of state', "new.kind = 'message' and old.state <> 'canceled' and new.state = 'canceled'", 'state,client_seq'],
+    ['reminder.canceled', 'update of state', "new.kind = 'reminder' and old.state <> 'canceled' and new.state = 'canceled'", 'state,client_seq'],
   ] },
   live_settings: { key: 'name', triggers: [
     ['setting.changed', 'insert', 'true', 'value,set_at'],
@@ -141,6 +141,7 @@ const WATCHED: Readonly<Record<string, WatchedTable>> = {
 
 /** `pg_restore --data-only` inserts rows with an empty search path. They are not changes, and it copies the log too. */
 const IS_NOT_LOADING = "pg_catalog.current_schemas(false) <> '{}'";
+const IS_LOGGED = `${IS_NOT_LOADING} and current_setting('parley.skip_revocations', true) is distinct from 'on'`;
 
 const TRIGGERS = Object.entries(WATCHED).flatMap(([table, { key, owner = '', triggers }]) =>
   triggers.map(
@@ -152,15 +153,14 @@ const TRIGGERS = Object.entries(WATCHED).flatMap(([table, { key, owner = '', tri
 );
 
 /**
- * Records each change that ends access, or gives it back, in the revocation log. Triggers also cover older nodes. None of
- * them watches a column that a token refresh writes. The new columns mark the changes that a trigger cannot recognize:
+ * Records each change that ends access, or gives it back, in the revocation log. Triggers also cover older nodes. The
+ * new columns mark the changes that a trigger cannot recognize:
  * an encrypted role, a deletion by the file's owner, and the refresh tokens that a password change invalidates.
  *
  * An erasure's cleanup is not recorded, because the entries would keep the erased values. The sign-ins of application
  * users are not recorded either, because their application signs them in again.
  *
- * If SSO or a JWT could create a disabled account again, its entry also has the row, because no backup may have it yet.
- * The row's `beginnings` are an array literal, because JavaScript would round them.
+ * A token refresh, and a new account that SSO or an application could create again, only add a row to a queue.
  */
 export const REVOCATION_TRIGGERS: Migration = {
   number: 84,
@@ -192,7 +192,6 @@ export const REVOCATION_TRIGGERS: Migration = {
       entry_kind text := arguments[0];
       image jsonb := coalesce(new_row, old_row);
       owner_id uuid := image ->> arguments[2];
-      account jsonb := '{}';
     begin
       if current_setting('parley.skip_revocations', true) = 'on' or exists (select from users u where u.user_id = owner_id
           and ((u.kind = 'deleted' and entry_kind <> 'session.revoked')
@@ -202,11 +201,6 @@ export const REVOCATION_TRIGGERS: Migration = {
       if entry_kind = 'account.disabled' then
         -- An undo must enable an account that was created disabled, and not delete it.
         old_row := coalesce(old_row, '{}');
-        if image ->> 'sealed' is not null and (image ->> 'external_key' is not null
-            or exists (select from provider_accounts p where p.user_id = owner_id)) then
-          account := jsonb_build_object('account', parley_pick_columns(image, '${ACCOUNT}')
-            || jsonb_build_object('beginnings', translate(image ->> 'beginnings', '[]', '{}')));
-        end if;
       end if;
       insert into revocations (source, kind, subject, detail, user_id, secrets) values ('accounts', entry_kind,
         jsonb_strip_nulls(jsonb_build_object(
@@ -223,7 +217,7 @@ export const REVOCATION_TRIGGERS: Migration = {
           'setting', case when entry_kind = 'setting.changed' then image ->> 'name' end)),
         jsonb_build_object('transaction', txid_current() || '@' || extract(epoch from now())),
         owner_id,
-        account || jsonb_build_object('key', parley_pick_columns(image, arguments[1]),
+        jsonb_build_object('key', parley_pick_columns(image, arguments[1]),
           'before', parley_pick_columns(old_row, arguments[3]), 'after', parley_pick_columns(new_row, arguments[3])));
     end $$;
 
@@ -233,5 +227,23 @@ export const REVOCATION_TRIGGERS: Migration = {
     end $$;
 
     ${TRIGGERS.join('\n')}
+
+    create or replace function parley_queue_refresh() returns trigger language plpgsql as $$ begin
+      insert into refreshed_sessions values (new.session_id, new.refresh_count, new.key_generation)
+        on conflict (session_id) do update
+        set (refresh_count, key_generation, queued_at) = (new.refresh_count, new.key_generation, now());
+      return null;
+    end $$;
+    create trigger parley_queue_refresh after update of refresh_count on sessions for each row
+      when (${IS_LOGGED}) execute function parley_queue_refresh();
+
+    create or replace function parley_queue_account() returns trigger language plpgsql as $$ begin
+      insert into created_accounts values (new.user_id) on conflict do nothing;
+      return null;
+    end $$;
+    create trigger parley_queue_account after insert on users for each row
+      when (new.external_key is not null and ${IS_LOGGED}) execute function parley_queue_account();
+    create trigger parley_queue_account after insert on provider_accounts for each row
+      when (${IS_LOGGED}) execute function parley_queue_account();
   `,
 };

@@ -8,6 +8,8 @@ import {
 } from '../../../platform/database/restore-rules.ts';
 import { buildNotice } from '../../../platform/database/restore-notices.ts';
 
+export const LIST_APPLICATION_IDS = 'select application_id from applications';
+
 export const APPLICATIONS_RULE: MergeRule = merge(mergeApplications);
 
 /** Settings control access, so they keep their newest values. A deleted application returns only if its deletion is undone. */

@@ -7,6 +7,7 @@ import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import type { WorkProbe, WorkTrigger } from '../../../platform/database/work-probe.ts';
 import { describeJobError } from '../../../platform/jobs/job.ts';
 import { withDeadline } from '../../../platform/system/deadline.ts';
+import { logQueuedChanges, pruneQueues } from './accounts/queued-changes.ts';
 import type { Revocation, WaitForFollower } from './contract.ts';
 import { parseRevocationRow } from './revocation-table.ts';
 
@@ -100,6 +101,10 @@ export class TableFeed implements RevocationFeed {
     const requestTimeMs = this.#options.nowMs();
     await this.#catchUp(FOLLOWER_WAIT_MS);
     const followedUntilMs = this.#followedUntilMs;
+    // A refresh of the same session waits for this transaction, so it ends before the batch is read.
+    const hasQueued = await runShortTransaction(database, (session) =>
+      logQueuedChanges(session, after),
+    );
     return runShortTransaction(database, async (session) => {
       const startMs = await assignOrders(session, after);
       const rows = await session.run(READ_BATCH, [after]);
@@ -109,7 +114,7 @@ export class TableFeed implements RevocationFeed {
         bytes += String(row['line']).length;
         return fits;
       });
-      const hasMore = taken.length < rows.length;
+      const hasMore = hasQueued || taken.length < rows.length;
       return {
         entries: taken.map((row) => parseRevocationRow(String(row['line']))),
         through: Number(taken.at(-1)?.['copy_order'] ?? after),
@@ -141,7 +146,9 @@ export class TableFeed implements RevocationFeed {
   /** Returns true if more entries may have expired. */
   async prune(): Promise<boolean> {
     const statement = { name: 'revocations_prune', text: PRUNE, isReplanned: true };
-    return (await this.#requireDatabase().query(statement, [])).length > 0;
+    const database = this.#requireDatabase();
+    const hasMore = await runShortTransaction(database, (session) => pruneQueues(session, KEPT_MS));
+    return (await database.query(statement, [])).length > 0 || hasMore;
   }
 
   stop(): void {

@@ -4,16 +4,18 @@ import { durable } from '../../../platform/service/tables.ts';
 import { CLEAR } from './item-states.ts';
 import { SCHEDULE_REFERENCES } from './references.ts';
 
-/** The entry omits the message's content, so the cancellation cannot be undone. */
+/** The entry omits the item's content, so the cancellation cannot be undone. */
+const CANCELLATION = {
+  isFinal: true,
+  followUp: [
+    `update scheduled_items set ${CLEAR} where user_id = any($1::uuid[]) and state = 'canceled'`,
+  ],
+} as const;
+
 const REVOCATIONS: RevocationRule = {
   kinds: {
-    'scheduled-message.canceled': {
-      text: 'scheduled message canceled',
-      isFinal: true,
-      followUp: [
-        `update scheduled_items set ${CLEAR} where user_id = any($1::uuid[]) and state = 'canceled'`,
-      ],
-    },
+    'scheduled-message.canceled': { ...CANCELLATION, text: 'scheduled message canceled' },
+    'reminder.canceled': { ...CANCELLATION, text: 'reminder canceled' },
   },
 };
 

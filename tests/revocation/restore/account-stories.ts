@@ -221,6 +221,22 @@ const SIGN_IN_STORIES: readonly Story[] = [
     },
   },
   {
+    name: 'Refresh token replaced',
+    isSingleUse: true,
+    async begin(cast) {
+      const device =
+        cast.devices.get((await cast.createMember()).session.sessionId) ?? assert.fail();
+      const replace = async (): Promise<void> => {
+        const { refreshToken } = device.tokens;
+        await device.refresh(cast.api);
+        // Without `currentOnly`, the probe would end the honest device's session.
+        const request = { refreshToken, currentOnly: true };
+        cast.keep('replaced token', requestProbe('POST /v1/auth/refresh', request));
+      };
+      return [replace, replace];
+    },
+  },
+  {
     name: 'Disabled and enabled',
     async begin(cast) {
       const subject = await cast.createSubject();

@@ -1,9 +1,10 @@
 /** Stories in which an application's backend ends access, or loses its own. */
+import assert from 'node:assert/strict';
 import { waitForSuccess } from '../../../core/testing/wait-for.ts';
 import { createJwtSettings, signAppJwt } from '../../system/server-api/app-jwt.ts';
-import type { Json } from '../deployment.ts';
+import type { Api, Json } from '../deployment.ts';
 import { newUsername, type Session } from '../subject.ts';
-import { decide, listItems, requestProbe } from './access-probes.ts';
+import { decide, isAllowed, listItems, requestProbe } from './access-probes.ts';
 import type { Application, Cast, Step, Story } from './cast.ts';
 
 /** An application's backend and one of its users, who has sent a message to `order`. */
@@ -55,7 +56,26 @@ function affectCustomer(
 const ban = ({ call, user }: Customer): Promise<Json> =>
   call('PUT', `/conversations/order/bans/${user}`, {});
 
+/** No backup has the user or a new conversation, so the probe creates both again under the same names, as a backend would. */
+function banNewcomer(name: string, chooseKey: () => string): Story {
+  const run = async (cast: Cast): Promise<void> => {
+    const { token } = cast.stage.application;
+    const [user, path] = [newUsername(), `/v1/server/conversations/${chooseKey()}`];
+    const join = async (api: Api): Promise<string[]> => {
+      await decide(api, `PUT /v1/server/users/${user}`, token, {});
+      const response = await decide(api, `PUT ${path}`, token, { members: [{ user }] });
+      return isAllowed(response) ? ['can be added'] : [];
+    };
+    assert.deepEqual(await join(cast.api), ['can be added']);
+    await cast.api.call(`PUT ${path}/bans/${user}`, token, {});
+    cast.keep('external ID', join);
+  };
+  return { name, isSingleUse: true, begin: async (cast) => [() => run(cast)] };
+}
+
 export const APPLICATION_STORIES: readonly Story[] = [
+  banNewcomer('New customer banned', () => 'order'),
+  banNewcomer('New customer banned from a new conversation', newUsername),
   affectCustomer('Customer removed', ({ call, user }) =>
     call('POST', `/conversations/order/members:remove`, { users: [user] }),
   ),

@@ -1,8 +1,9 @@
 /** Stories that revoke the workspace's links and tokens, or end access to its conversations. */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { toAdminRoute, type Json } from '../deployment.ts';
 import { signUp } from '../subject.ts';
-import { decide, listItems, TRACKED_WORD } from './access-probes.ts';
+import { decide, listItems, TRACKED_WORD, urlProbe } from './access-probes.ts';
 import type { Cast, Step, Story } from './cast.ts';
 import { readHeldExport } from './held-export.ts';
 
@@ -19,6 +20,23 @@ function restrictGroup(
     const { session } = await cast.createMember(group);
     await cast.send(session, group);
     return [() => change(cast, group)];
+  };
+  return { name, begin };
+}
+
+function cancelScheduled(name: string, createContent: (cast: Cast) => Promise<object>): Story {
+  const begin = async (cast: Cast): Promise<Step[]> => {
+    const requestId = randomUUID();
+    await cast.callAsOwner('POST /v1/scheduled', {
+      ...{ requestId, conversationId: cast.group, dueTimeMs: Date.now() + 86_400_000 },
+      ...(await createContent(cast)),
+    });
+    cast.keep('item', async (api) =>
+      listItems(await decide(api, 'GET /v1/scheduled', cast.stage.owner.accessToken), 'items')
+        .filter(({ itemId, state }) => itemId === requestId && state === 'pending')
+        .map(() => 'will be sent'),
+    );
+    return [() => cast.callAsOwner(`DELETE /v1/scheduled/${requestId}`)];
   };
   return { name, begin };
 }
@@ -120,10 +138,32 @@ const CONVERSATION_CHANGES: readonly Story[] = [
     },
   },
   {
+    name: 'File deleted under a legal hold',
+    async begin(cast) {
+      const group = await cast.createGroup();
+      const { mediaId } = await cast.sendFile(cast.stage.owner, group);
+      const { url } = await cast.callAsOwner(`GET /v1/media/${mediaId}`);
+      const link = urlProbe(String(url));
+      cast.keep('download link', link);
+      const remove = async (): Promise<void> => {
+        await cast.callAsOwner(`DELETE /v1/media/${mediaId}`);
+        assert.deepEqual(await link(cast.api, cast.stage.ledger), [], 'the link must end');
+      };
+      return [() => cast.callAdmin('AddHold', { of: group, reason: 'case 4' }), remove];
+    },
+  },
+  cancelScheduled('Scheduled message canceled', async () => ({
+    message: { text: { body: 'later' } },
+  })),
+  cancelScheduled('Reminder canceled', async (cast) => ({
+    sequence: await cast.send(cast.stage.owner, cast.group),
+  })),
+  {
     name: 'File deleted',
     async begin(cast) {
       const { mediaId } = await cast.sendFile(cast.stage.owner, cast.group);
-      // Only new links are probed. While a hold keeps the contents, an earlier link works until it expires.
+      const { url } = await cast.callAsOwner(`GET /v1/media/${mediaId}`);
+      cast.keep('download link', urlProbe(String(url)));
       return [() => cast.callAsOwner(`DELETE /v1/media/${mediaId}`)];
     },
   },

@@ -56,7 +56,8 @@ export const BEFORE_CHANGES: readonly string[] = [
   `insert into user_group_members values (${ANA}, ${ANA}), (${BOB}, ${ANA})`,
   `insert into holds values (${ANA}, 'usr', 'a', ${PAST})`,
   `insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, encrypted, due_at, attempt_at)
-    values (${ANA}, ${ANA}, 'message', ${ANA}, ${ANA}, 'a', ${PAST}, ${PAST})`,
+    values (${ANA}, ${ANA}, 'message', ${ANA}, ${ANA}, 'a', ${PAST}, ${PAST}),
+      (${ANA}, ${BOB}, 'reminder', ${ANA}, ${ANA}, null, ${PAST}, ${PAST})`,
   `insert into parley_webhooks.webhooks values (${ANA}, '', '{}', ${PAST}, 'a', null, null, 'a'), (${BOB}, '', '{}', ${PAST}, 'a', null, null, 'a')`,
 ];
 

@@ -142,7 +142,11 @@ describe('backups of a running server', () => {
     const hold = await kit.run(['hold', 'add', 'bob']);
     assert.equal(hold.code, 0, hold.output);
     await server.start();
-    await waitFor(async () => !(await texts(bob)).includes(EXPIRING), 'the expiry');
+    const rows = `GET /v1/conversations/direct:${ana.userId}/rows`;
+    await waitFor(
+      async () => JSON.stringify(await bob.requestOk(rows)).includes('"trim"'),
+      'the expiry',
+    );
     assert.deepEqual((await texts(bob)).toSorted(), ['one', 'two']);
     const settings = await kit.run(['settings', 'list']);
     assert.match(settings.out, /^PARLEY_ENCRYPT_BY_DEFAULT +set .* on$/m);

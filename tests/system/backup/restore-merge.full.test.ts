@@ -65,6 +65,7 @@ import {
   applyAccountRevocations,
   listRelatedEntries,
 } from '../../../services/recovery/revocations/accounts/account-revocations.ts';
+import { logQueuedChanges } from '../../../services/recovery/revocations/accounts/queued-changes.ts';
 import { listRevokedSessions } from '../../../services/recovery/revocations/accounts/revoked-sessions.ts';
 import type { Revocation } from '../../../services/recovery/revocations/contract.ts';
 import {
@@ -286,6 +287,12 @@ describe('accounts and files in backups and restores', () => {
       return (await runSession(readTableCopy))?.entries ?? [];
     }
 
+    /** Includes the queued changes, as a destination does. */
+    async function readCopiedLog(): Promise<readonly Revocation[]> {
+      await runSession((session) => logQueuedChanges(session, 0));
+      return readLog();
+    }
+
     function restoreWithLog(
       base: Backup,
       entries: readonly Revocation[],
@@ -361,7 +368,8 @@ describe('accounts and files in backups and restores', () => {
 
       await loseEverything();
       for (const attempt of ['first', 'repeated']) {
-        await restoreWithLog(base, entries, { isPointInTime: false });
+        const report = await restoreWithLog(base, entries, { isPointInTime: false });
+        assert.equal(report.notices.lostFiles, undefined, attempt);
         assert.deepEqual(await sql(LIST_ACCESS), expected, attempt);
         assert.equal((await readLog()).length, entries.length, 'the restore adds no entries');
       }
@@ -543,36 +551,85 @@ describe('accounts and files in backups and restores', () => {
       await assert.rejects(logIn('ana'), { reason: 'LOGIN_FAILED' });
     });
 
-    it('an account that was created and disabled after the backup returns disabled', async () => {
+    it('a later application user or SSO user returns with the same ID, and stays disabled', async () => {
       const upsert = (id: string, patch: AppUserPatch = {}): Promise<unknown> =>
         live.identity.appUsers.upsert(BUILT_IN, new Map([[id, patch]]));
       const find = (...ids: string[]): Promise<readonly AppUser[]> =>
         live.identity.appUsers.find(BUILT_IN, ids);
-      await signUp('ana');
+      const link = ({ userId: id }: Tokens): Promise<unknown> =>
+        sql(`insert into provider_accounts values ('a', '${toUuid('usr', id)}')`);
+      const predecessor = await signUp('bob');
+      await link(predecessor);
+      await upsert('reused');
       const base = await backUpBeforeChanges();
-      const { userId } = await signUp('bob');
-      await sql(`insert into provider_accounts values ('a', '${toUuid('usr', userId)}')`);
+      for (const user of [predecessor, ...(await find('reused'))]) await erase(user.userId);
+      await upsert('reused', { isSuspended: true });
+      const successor = await signUp('bob');
+      const { userId } = successor;
+      await link(successor);
       await live.stores.administration.setDisabled(userId, markTime());
       await upsert('disabled');
       for (const id of ['disabled', 'at-once', 'enabled', 'erased'])
         await upsert(id, { isSuspended: true });
       await upsert('enabled', { isSuspended: false });
+      await readCopiedLog();
       for (const user of await find('erased')) await erase(user.userId);
-      const linked = `select sealed, username_key, beginnings::text, suspended_at
+      const describeUsers = async (): Promise<string[]> =>
+        (await find('disabled', 'at-once', 'enabled', 'erased', 'reused'))
+          .map((user) => `${user.userId} ${user.external.id} ${user.isSuspended}`)
+          .toSorted();
+      const users = await describeUsers();
+      assert.equal(users.length, 4);
+      const linked = `select user_id, sealed, username_key, beginnings::text, suspended_at
         from users join provider_accounts using (user_id)`;
-      const [entries, expected] = [await readLog(), await sql(linked)];
+      const [entries, expected] = [await readCopiedLog(), await sql(linked)];
 
       await loseEverything();
       for (const attempt of ['first', 'repeated']) {
         await restoreWithLog(base, entries, { isPointInTime: false });
         assert.deepEqual(await sql(linked), expected, attempt);
-        const users = await find('disabled', 'at-once', 'enabled', 'erased');
-        assert.deepEqual(
-          new Set(users.map(({ external, isSuspended }) => `${external.id} ${isSuspended}`)),
-          new Set(['disabled true', 'at-once true']),
-        );
-        assert.equal((await sql('select 1 from app_revocations')).length, 1, 'JWTs stay revoked');
+        assert.deepEqual(await describeUsers(), users, attempt);
+        assert.equal((await sql('select 1 from app_revocations')).length, 2, 'JWTs stay revoked');
       }
+    });
+
+    it('a replaced refresh token stays invalid, and one entry has all refreshes', async () => {
+      const [ana, bob, cem] = [await signUp('ana'), await signUp('bob'), await signUp('cem')];
+      const base = await backUpBeforeChanges();
+      const [copied, bobs] = [await refresh(ana, 2), await refresh(bob, 5)];
+      await refresh(copied, 2);
+      // The device has used a token of a later signing key.
+      await sql(`update sessions set refresh_count = 2, key_generation = 2
+        where user_id = '${toUuid('usr', cem.userId)}'`);
+      assert.deepEqual(await sql('select count(*)::int from refreshed_sessions'), [3]);
+      const entries = await readCopiedLog();
+      assert.equal(entries.length, 1);
+      const unlogged = await refresh(bobs, 5);
+
+      await loseEverything();
+      await restoreWithLog(base, entries);
+      for (const replaced of [copied, cem])
+        await assert.rejects(refresh(replaced), { reason: 'REFRESH_REUSED' });
+      await refresh(unlogged, 2);
+
+      await loseEverything();
+      await restoreWithLog(base, entries, { isLogComplete: false });
+      await assert.rejects(refresh(bobs), { reason: 'TOKEN_INVALID' });
+    });
+
+    it('removes queued changes from the table an hour after they were copied', async () => {
+      await refresh(await signUp('ana'));
+      await readCopiedLog();
+      await sql(
+        `update revocations set copy_order = 5, happened_at = now() - interval '61 minutes'`,
+      );
+      const listKept = async (copied: number): Promise<boolean[]> => {
+        await runSession((session) => logQueuedChanges(session, copied));
+        const kinds = (await readLog()).map(({ kind }) => kind);
+        return ['session.started', 'session.refreshed'].map((kind) => kinds.includes(kind));
+      };
+      assert.deepEqual(await listKept(4), [true, true]);
+      assert.deepEqual(await listKept(5), [true, false]);
     });
 
     it('an application user keeps a later role, and only a change of the role is logged', async () => {

@@ -6,6 +6,9 @@ import {
   IS_TRUSTED,
 } from '../../../../platform/database/restore-rules.ts';
 
+/** Removes the SSO links of the users in $1. */
+export const UNLINK_ACCOUNTS = 'delete from provider_accounts where user_id = any($1::uuid[])';
+
 export const FACTORS_RULE: MergeRule = returnWithAccount(IS_TRUSTED);
 
 /** The provider may have replaced a refresh token or disabled a user since the backup, so every check is due. */

@@ -27,7 +27,11 @@ export interface RevocationSources {
   readonly database?: Database | undefined;
   /** The time of the restored state. The log must reach back to it. Defaults to the time of the newest backup. */
   readonly sinceMs?: number | undefined;
+  /** True if no backup will supply the accounts, so that the log must have the refreshes and new accounts that backups supersede. */
+  readonly lacksBackedUpAccounts?: boolean | undefined;
 }
+
+type LogStart = Pick<RevocationSources, 'lacksBackedUpAccounts'> & { readonly sinceMs: number };
 
 interface StoredEpoch extends EpochFiles {
   readonly destination: Destination;
@@ -51,7 +55,8 @@ export async function readRevocationLog(sources: RevocationSources): Promise<Rev
     ({ key, accounts }) => key === backups?.key.name && accounts.length > 0,
   );
   const sinceMs = sources.sinceMs ?? listed.at(-1)?.timeMs ?? 0;
-  const parts = backups === undefined ? [] : await readEpochs(backups, listed, sinceMs);
+  const parts =
+    backups === undefined ? [] : await readEpochs(backups, listed, { ...sources, sinceMs });
   const surviving = await database?.session(readTableCopy);
   const copies = [surviving ?? [], parts.toReversed()].flat();
   const newest = parts.at(-1);
@@ -77,8 +82,9 @@ export async function readRevocationLog(sources: RevocationSources): Promise<Rev
 async function readEpochs(
   backups: BackupStore,
   listed: readonly Backup[],
-  sinceMs: number,
+  start: LogStart,
 ): Promise<EpochPart[]> {
+  const { sinceMs } = start;
   const base = listed.findLastIndex(({ timeMs }) => timeMs <= sinceMs);
   const backedUp = new Set(listed.slice(Math.max(0, base)).map(({ epoch }) => epoch));
   const newest = Math.max(0, ...backedUp);
@@ -92,7 +98,7 @@ async function readEpochs(
   for (const epoch of [...epochs].toSorted((a, b) => a - b)) {
     const own = listed.filter((one) => one.epoch === epoch);
     const files = stored.find((one) => one.epoch === epoch);
-    const part = await readEpoch(await readNewestTable(backups, own), files, sinceMs);
+    const part = await readEpoch(await readNewestTable(backups, own), files, start);
     // The server may have run later without this destination, or as a version without the log.
     const runningMs = own.findLast(({ origin }) => origin === 'running')?.timeMs ?? 0;
     const lastMs = Math.max(runningMs, part.completeUntilMs);
@@ -133,7 +139,7 @@ async function readNewestTable(
 async function readEpoch(
   table: TableCopy | undefined,
   files: StoredEpoch | undefined,
-  sinceMs: number,
+  { sinceMs, lacksBackedUpAccounts = false }: LogStart,
 ): Promise<Omit<EpochPart, 'wasCopied'>> {
   const { entries = [], startMs = Infinity, completeUntilMs = 0, through = 0 } = table ?? {};
   if (files === undefined) return { entries, startMs, completeUntilMs, problems: [] };
@@ -143,7 +149,9 @@ async function readEpoch(
   const prunedMs = (isEnough ? Math.max(completeUntilMs, sinceMs) : sinceMs) - CLOCK_MARGIN_MS;
   const skipped = isEnough ? through : 0;
   const known = Math.max(skipped, 1000 * Math.min(prunedMs, (head?.timeMs ?? 0) - CLOCK_MARGIN_MS));
-  const log = await readEpochLog(destination, files, { known, skipped });
+  const firstWanted = lacksBackedUpAccounts ? 1000 * (sinceMs - CLOCK_MARGIN_MS) : Infinity;
+  const coverage = { known, skipped: Math.min(skipped, firstWanted) };
+  const log = await readEpochLog(destination, files, coverage);
   const problems = log.gaps
     .slice(0, LISTED_GAPS_MAX)
     .map(

@@ -122,7 +122,13 @@ async function readAvailableLog(
   unavailable: string[],
 ): Promise<RevocationLog> {
   try {
-    if (openBackups) return await readRevocationLog({ ...sources, backups: await openBackups() });
+    const lacksBackedUpAccounts = sources.database !== undefined;
+    if (openBackups)
+      return await readRevocationLog({
+        ...sources,
+        lacksBackedUpAccounts,
+        backups: await openBackups(),
+      });
   } catch (error) {
     unavailable.push(`the backup destination could not be read (${toErrorMessage(error)})`);
   }

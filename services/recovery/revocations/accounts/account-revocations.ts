@@ -5,7 +5,8 @@ import { readText } from '../../../../platform/database/rows.ts';
 import { SKIP_REVOCATIONS } from '../../../../platform/database/skip-revocations.ts';
 import { TABLES } from '../../../service-list.ts';
 import type { Revocation, RevocationDescription, RevocationOutcome } from '../contract.ts';
-import { insertDisabledAccounts } from './disabled-accounts.ts';
+import { insertCreatedAccounts } from './created-accounts.ts';
+import { applyRefreshes, describeQueuedKind } from './queued-changes.ts';
 import {
   findKind,
   groupByRow,
@@ -44,6 +45,8 @@ const LOCK_ACCOUNTS = `update users set suspended_at = coalesce(suspended_at, no
   version = version + 1, updated_at = now() where user_id = any($1::uuid[]) and kind <> 'deleted'`;
 
 export function describeAccountRevocation({ kind: name }: Revocation): RevocationDescription {
+  const queued = describeQueuedKind(name);
+  if (queued !== undefined) return queued;
   const kind = findKind(name)?.kind;
   return {
     text: kind?.text ?? name,
@@ -116,8 +119,8 @@ export async function replayRevocations(
     !isUndone(change) ||
     (change.kind.isUndoneIf === undefined && known.get(change.entry.id) !== 'undone');
   const byTable = Map.groupBy(rows, (changes) => changes[0]?.table);
-  const inEffect = rows.flat().flatMap((change) => (isUndone(change) ? [] : change.entry));
-  await insertDisabledAccounts(session, inEffect, isMissing);
+  const missing = entries.filter(isMissing);
+  await insertCreatedAccounts(session, missing, options.isLogComplete);
   for (const [table, { revocations: rule }] of TABLES) {
     const own = byTable.get(table);
     if (own === undefined || rule === undefined) continue;
@@ -132,7 +135,9 @@ export async function replayRevocations(
     for (const target of options.listCopies?.(table) ?? [])
       await writeRows(session, { table, target }, writes);
   }
-  await lockUnknownChanges(session, entries.filter(isMissing));
+  // Without a complete log, a session that was refreshed may also have been revoked, so it must not catch up.
+  if (options.isLogComplete) await applyRefreshes(session, missing);
+  await lockUnknownChanges(session, missing);
   const reported = rows
     .flatMap((changes) => omitReversed(changes, isUndone))
     .filter((one) => isUndone(one) || isMissing(one.entry) || one.entry.timeMs > restoredMs);

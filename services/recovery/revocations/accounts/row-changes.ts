@@ -3,6 +3,7 @@ import { ParleyError } from '../../../../core/errors.ts';
 import type { RevocationKind } from '../../../../platform/service/revocation-rules.ts';
 import { TABLES } from '../../../service-list.ts';
 import type { JsonObject, Revocation } from '../contract.ts';
+import { describeQueuedKind } from './queued-changes.ts';
 
 /** `before` is null for an insertion, and `after` for a deletion. */
 interface Images {
@@ -40,9 +41,10 @@ export function findKind(name: string): { table: string; kind: RevocationKind } 
   return undefined;
 }
 
-/** Omits the entries whose values an erasure has removed. */
+/** Omits the entries whose values an erasure has removed, and the queued kinds. */
 export function toRowChanges(entries: readonly Revocation[]): RowChange[] {
   return entries.flatMap((entry) => {
+    if (describeQueuedKind(entry.kind) !== undefined) return [];
     const found = findKind(entry.kind);
     if (found === undefined)
       throw new ParleyError(

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ACCESS_BY_COMMAND } from '../../../../broker/conversation/access-report.ts';
+import type { ApplyResult } from '../../../../broker/conversation/contract.ts';
 import { decodeOverlay } from '../../../../broker/conversation/overlay.ts';
 import {
   assertRejected,
@@ -260,6 +261,50 @@ describe('applying other changes after a restore', () => {
     live.nowMs += 1000;
     live.update(id, ANA, { keepMs: 0, properties: { messageTimerMs: 0 } });
     assert.deepEqual(await live.backUp().replay(logged), []);
+  });
+
+  for (const state of ['lacks', 'has an earlier version of'])
+    it(`keeps the bans of a keyed group that the backup ${state}, for when it is created again`, async () => {
+      const live = new LoggingShard();
+      const [id, caller] = [deriveKeyedGroup('order-1'), getSystemUser(0)];
+      const upsert = { kind: COMMAND_KIND.upsertGroup, applicationKey: 'order-1' } as const;
+      const create = (shard: LoggingShard, members: Uint8Array[], type?: string): ApplyResult =>
+        shard.run(id, { ...upsert, settings: {}, members, ...(type && { extension: { type } }) });
+      const empty = live.backUp();
+      create(live, [BO, CEM], 'order');
+      const restored = state === 'lacks' ? empty : live.backUp();
+      live.restrict(id, CEM, { isBanned: true });
+      live.run(id, { kind: COMMAND_KIND.setLifecycle, state: 'deleted', caller });
+      live.nowMs += 1000;
+      create(live, [BO, CEM]);
+      live.restrict(id, BO, { isBanned: true });
+      assert.equal((await restored.replay(live.entries)).at(-1), 'member.banned');
+      assert.deepEqual(await restored.replay(live.entries), []);
+      assertRejected(create(restored, [BO, CEM], 'order'), 'BLOCKED');
+      getSequence(create(restored, [CEM], 'order'));
+      const add = { kind: COMMAND_KIND.manageMembers, change: 'added', role: ROLE.member } as const;
+      assertRejected(restored.run(id, { ...add, users: [BO] }), 'BLOCKED');
+    });
+
+  it('keeps a ban in a direct conversation that the backup lacks', async () => {
+    const live = new LoggingShard();
+    const [id, restored] = [directConversationRaw(ANA, BO), live.backUp()];
+    getSequence(live.say(id, ANA, { peer: BO }));
+    live.restrict(id, BO, { isBanned: true });
+    assert.deepEqual(await restored.replay(live.entries), ['member.banned']);
+    assertRejected(restored.say(id, BO, { peer: ANA }), 'ROLE_REQUIRED');
+    getSequence(restored.say(id, ANA, { peer: BO }));
+    assertRejected(restored.say(id, BO, { peer: ANA }), 'ROLE_REQUIRED');
+  });
+
+  it('deletes a message again if its trim requested a report', async () => {
+    const { live, id } = startGroup();
+    const [expired, undelivered] = [getSequence(live.say(id, BO)), getSequence(live.say(id, BO))];
+    const restored = live.backUp();
+    live.trim(id, { deletes: true, from: expired, through: expired });
+    live.trim(id, { deletes: true, from: undelivered, through: 0 });
+    assert.deepEqual(await restored.replay(live.entries), ['message.deleted']);
+    assert.equal(restored.readOverlay(id, undelivered).deleted, true);
   });
 
   it("deletes an application's conversation, but not a later one with its key", async () => {

@@ -11,7 +11,7 @@ import {
   toConversationEntry,
   type ConversationEntry,
 } from './conversation-entries.ts';
-import { planReplay, type PlannedStep } from './replay-plan.ts';
+import { planReplay, planRestrictions, type PlannedStep } from './replay-plan.ts';
 
 export interface ReplayTarget {
   readonly broker: {
@@ -89,9 +89,11 @@ class ConversationReplay {
     const isLocal = this.#target.isLocal(this.#key);
     for (const { id } of entries)
       this.#result.outcomes.set(id, isLocal ? 'unchanged' : 'elsewhere');
-    const lastRowMs = isLocal ? await this.#readDetails() : undefined;
-    if (lastRowMs === undefined) return;
-    for (const phase of planReplay(entries, lastRowMs))
+    if (!isLocal) return;
+    const lastRowMs = await this.#readDetails();
+    const phases =
+      lastRowMs === undefined ? [planRestrictions(entries)] : planReplay(entries, lastRowMs);
+    for (const phase of phases)
       for (const steps of splitIntoChunks(phase, STEPS_AT_ONCE))
         await Promise.all(steps.map((step) => this.#runStep(step)));
   }

@@ -18,6 +18,8 @@ export interface PlannedStep {
 /** The phases run in order. The steps of a phase are proposed in order, but need not wait for each other. */
 export type ReplayPlan = readonly (readonly PlannedStep[])[];
 
+type Restriction = Pick<ConversationEntry, 'isBanned' | 'mutedUntilMs'>;
+
 /** Keeps the command small. */
 const OWNERS_MAX = 100;
 /** These rules delete messages. */
@@ -34,7 +36,11 @@ export function planReplay(all: readonly ConversationEntry[], lastRowMs: number)
   ];
   return [
     deletions.map((entry) => ({ entry, step: { is: 'deleteConversation' } })),
-    [...users.flatMap((user) => planUser(...user)), ...all.flatMap(planInvites)],
+    [
+      ...planRestrictions(all),
+      ...users.flatMap((user) => planUser(...user)),
+      ...all.flatMap(planInvites),
+    ],
     // Encryption requires that the guests are gone, and the last phase depends on whether the group is closed.
     planRules(all, lastRowMs),
     planOwners(users),
@@ -44,15 +50,28 @@ export function planReplay(all: readonly ConversationEntry[], lastRowMs: number)
   ];
 }
 
+/** A deletion ends every ban and mute. These are the only steps for a conversation that the restored state lacks. */
+export function planRestrictions(all: readonly ConversationEntry[]): PlannedStep[] {
+  const current = all.slice(all.findLastIndex(({ kind }) => kind === 'conversation.deleted') + 1);
+  return [...Map.groupBy(current, ({ userId = '' }) => userId)].flatMap(([userId, entries]) => {
+    const plan = (entry: ConversationEntry, change: Restriction): PlannedStep => ({
+      entry,
+      step: { is: 'restrict', userId, ...change, ...(entry.origin && { origin: entry.origin }) },
+    });
+    const ban = entries.findLast(({ isBanned }) => isBanned !== undefined);
+    const mute = entries.findLast(({ mutedUntilMs }) => mutedUntilMs !== undefined);
+    return [
+      ...(ban?.isBanned === true ? [plan(ban, { isBanned: true })] : []),
+      ...(mute?.mutedUntilMs ? [plan(mute, { mutedUntilMs: mute.mutedUntilMs })] : []),
+    ];
+  });
+}
+
 function planUser(userId: string, entries: readonly ConversationEntry[]): PlannedStep[] {
   const findNewest = (field: keyof ConversationEntry): ConversationEntry | undefined =>
     entries.findLast((entry) => entry[field] !== undefined);
-  const [ban, mute, role] = (['isBanned', 'mutedUntilMs', 'role'] as const).map(findNewest);
+  const role = findNewest('role');
   const steps: PlannedStep[] = [];
-  if (ban?.isBanned === true)
-    steps.push({ entry: ban, step: { is: 'restrict', userId, isBanned: true } });
-  if (mute?.mutedUntilMs)
-    steps.push({ entry: mute, step: { is: 'restrict', userId, mutedUntilMs: mute.mutedUntilMs } });
   const membership = findNewest('membership');
   const isAbsent = membership !== undefined && membership.membership !== 'returned';
   // The role comes first, because the user returns with it.

@@ -73,7 +73,8 @@ export class LoggingShard extends Shard {
         return answer;
       },
       readDetails: async (key: Uint8Array) => {
-        if (!this.rows.has(key.join())) throw new ParleyError('CONVERSATION_UNKNOWN', 'not found');
+        if (this.machine.view(key) === undefined)
+          throw new ParleyError('CONVERSATION_UNKNOWN', 'not found');
         const { name, lastTimeMs } = this.view(key);
         return { conversation: { name, updateTimeMs: lastTimeMs } };
       },

@@ -280,11 +280,16 @@ class ConvergenceRun {
     for (const { format, conversationId, messages } of this.#listExpiring(trial)) {
       assert.ok([...messages.values()].some(({ timeMs }) => timeMs < expiryMs));
       const isTrimmed = async (): Promise<boolean> => {
-        const page = await this.subject.call(
-          `${format}-ann`,
-          'GET',
-          `conversations/${conversationId}/messages?limit=200`,
+        const get = (path: string): ReturnType<ImportTarget['call']> =>
+          this.subject.call(`${format}-ann`, 'GET', `conversations/${conversationId}/${path}`);
+        // A new server hides these messages before it deletes them, so the newest row must record a deletion.
+        const { head, cursor } = await get('rows?limit=1');
+        const { epoch } = cursor as { epoch: number };
+        const { rows } = await get(
+          `rows?cursor.epoch=${epoch}&cursor.sequence=${Number(head) - 1}`,
         );
+        if (!JSON.stringify(rows).includes('"trim"')) return false;
+        const page = await get('messages?limit=200');
         const kept = page['messages'] as { timeMs: number; content?: { message?: object } }[];
         return !kept.some(
           ({ timeMs, content }) => timeMs < expiryMs && content?.message !== undefined,
