@@ -23,6 +23,7 @@ import {
   senderLabel,
   getSpellings,
   type SearchKind,
+  type Snippet,
 } from '../../core/portable/search/search-normalization.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
@@ -35,6 +36,7 @@ import { REQUEST_RULES } from '../validation/request-rules.ts';
 import { addChannels, type SearchScope, type ScopeContext } from './channel-scope.ts';
 import { MessageMerge } from './message-merge.ts';
 import { PartReader, type Candidate } from './part-reader.ts';
+import { readPlainText } from './plain-text.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
 import { parseAddress } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -198,16 +200,22 @@ class PageScan {
   }
 
   *#match(candidate: Candidate): Routine<Hit | undefined> {
-    const { senderUserId, kind, decodeContent } = this.#wanted;
+    const { senderUserId, kind, terms, decodeContent } = this.#wanted;
     if (senderUserId !== '' && encodeId('usr', candidate.sender) !== senderUserId) return undefined;
-    const message = { senderUserId, content: decodeContent(candidate.content) };
+    const body = readPlainText(candidate.content);
+    const decoded = body === undefined ? decodeContent(candidate.content) : undefined;
+    const content = decoded ?? {
+      message: { text: { body: body ?? '' }, attachments: [], fallback: '' },
+    };
+    const message = { senderUserId, content };
     const isWanted =
       message.content.message !== undefined && (kind === undefined || isOfKind(message, kind));
     const texts = isWanted ? toSearchableTexts(message) : [];
-    const hit = findHit(candidate, message.content, texts, this.#wanted);
+    const shown = findSnippet(terms, texts);
+    const hit = shown && toHit(candidate, decoded ?? decodeContent(candidate.content), shown, kind);
     const units = Math.max(countUnits(texts), candidate.content.length * READ_COST);
     if (candidate.isTail) this.#tailUnits += units;
-    this.#entitiesRead += message.content.message?.text?.entities?.length ?? 0;
+    this.#entitiesRead += decoded?.message?.text?.entities?.length ?? 0;
     if (units > this.#unitsLeft % SLICE_UNITS || this.#entitiesRead >= SLICE_ENTITIES) {
       yield [{ ask: 'search-turn', userId: this.#caller.userId, entitiesRead: this.#entitiesRead }];
       this.#entitiesRead = 0;
@@ -278,14 +286,12 @@ function parseCriteria(request: SearchRequest): SearchCriteria {
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
 }
 
-function findHit(
+function toHit(
   { conversation, sequence, sender, timeMs, channelName }: Candidate,
   content: Content,
-  texts: readonly SearchableText[],
-  { terms, kind }: SearchCriteria,
-): Hit | undefined {
-  const shown = findSnippet(terms, texts);
-  if (shown === undefined) return undefined;
+  shown: Snippet,
+  kind: SearchKind | undefined,
+): Hit {
   const conversationId = encodeId('cnv', conversation);
   const senderUserId = isZero(sender) ? '' : encodeId('usr', sender);
   const { attachments = [], custom } = content.message ?? {};

@@ -191,14 +191,19 @@ export class ResidentView implements ConversationView {
   }
   get buckets(): readonly BucketView[] {
     const { header } = this.#live;
-    return Array.from({ length: header.bucketCount }, (_, i) => {
-      const at = header.at + header.bucketsOffset + i * BUCKET_BYTES;
-      return {
-        bucket: header.view.getUint16(at, true),
-        firstSequence: readU48(header.view, at + 2),
-        firstTimeMs: readU48(header.view, at + 8),
-      };
-    });
+    const { view, bucketCount } = header;
+    const buckets: BucketView[] = [];
+    for (
+      let at = header.at + header.bucketsOffset;
+      buckets.length < bucketCount;
+      at += BUCKET_BYTES
+    )
+      buckets.push({
+        bucket: view.getUint16(at, true),
+        firstSequence: readU48(view, at + 2),
+        firstTimeMs: readU48(view, at + 8),
+      });
+    return buckets;
   }
 
   getUserChangeIndex(user: Uint8Array): number {

@@ -1,4 +1,5 @@
 /** Implements Link.Scan and Link.Scans, which read the messages that a search matches against its query. */
+import { compareBytes, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
@@ -10,6 +11,7 @@ import type {
   ScanQuery,
   ScansQuery,
 } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
+import { decodeOverlay } from '../conversation/overlay.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
 import { toExtent, type Extent } from '../runtime/rows/block-reads.ts';
 import { toReadable, type LoadedConversation, type ReadableConversation } from './access.ts';
@@ -34,6 +36,9 @@ interface OpenScan {
 
 type Answer = Plain<ScanAnswer>;
 
+/** The rows between two parts, such as reactions, cost less than another seek. */
+const RUN_GAP_ROWS_MAX = 32;
+const RUN_ROWS_MAX = 512;
 const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 const NOTHING: Answer = {
   denied: false,
@@ -98,13 +103,14 @@ async function scanShard(
     const plan = planScan(extent.buckets, { first, last, afterTimeMs, beforeTimeMs });
     open.push({ request, at, extent, plan });
   });
-  // Reads that start together share their requests to the state store.
-  const rows = await Promise.all(
-    open.map(({ extent, plan }) => reads.readRowsOnce(extent, plan.from, plan.through)),
-  );
+  const rows = await readPlanned(context, open);
   let bytesLeft = PAGE_BYTES_MAX;
-  for (const [i, scan] of open.entries()) {
-    const answer = buildAnswer(scan, rows[i] ?? [], Math.min(scan.request.bytesMax, bytesLeft));
+  for (const scan of open) {
+    const answer = buildAnswer(
+      scan,
+      rows.get(scan) ?? [],
+      Math.min(scan.request.bytesMax, bytesLeft),
+    );
     for (const { content } of answer.messages) bytesLeft -= content.length;
     answers.set(scan.request, answer);
   }
@@ -114,6 +120,40 @@ async function scanShard(
     restTimeMs: beforeTimeMs,
   });
   return { answers: scans.map((request) => answers.get(request) ?? postpone(request)), index };
+}
+
+/** Adjacent parts share a read, and the reads start together so that they share their requests to the state store. */
+async function readPlanned(
+  { reads }: ReadContext,
+  open: readonly OpenScan[],
+): Promise<ReadonlyMap<OpenScan, readonly CurrentRow[]>> {
+  const sorted = open
+    .filter(({ plan }) => plan.from <= plan.through)
+    .sort((a, b) => compareBytes(a.at.raw, b.at.raw) || a.plan.from - b.plan.from);
+  const runs: { extent: Extent; from: number; through: number; scans: OpenScan[] }[] = [];
+  for (const scan of sorted) {
+    const { extent, plan } = scan;
+    const run = runs.at(-1);
+    const isAdjacent =
+      run !== undefined &&
+      sameBytes(run.extent.conversation, extent.conversation) &&
+      plan.from - run.through <= RUN_GAP_ROWS_MAX &&
+      plan.through - run.from < RUN_ROWS_MAX &&
+      plan.through <= run.extent.head;
+    if (isAdjacent) {
+      run.through = Math.max(run.through, plan.through);
+      run.scans.push(scan);
+    } else runs.push({ extent, from: plan.from, through: plan.through, scans: [scan] });
+  }
+  const found = new Map<OpenScan, readonly CurrentRow[]>();
+  await Promise.all(
+    runs.map(async ({ extent, from, through, scans }) => {
+      const rows = await reads.readRowsOnce(extent, from, through);
+      for (const scan of scans)
+        found.set(scan, rows.slice(scan.plan.from - from, scan.plan.through - from + 1));
+    }),
+  );
+  return found;
 }
 
 function tryOpen(
@@ -165,8 +205,8 @@ function toScanned(
     return undefined;
   if (row.bodyKind !== BODY_KIND.message || hidden.has(sequence) || isErased(current))
     return undefined;
-  const content =
-    current.overlay.length === 0 ? row.body : renderMessage({ raw, slot: -1 }, current).content;
+  const isEdited = decodeOverlay(current.overlay).body.length > 0;
+  const content = isEdited ? renderMessage({ raw, slot: -1 }, current).content : row.body;
   invariant(content instanceof Uint8Array, 'scan.content-is-encoded');
   return { sequence, timeMs, sender: row.sender, content };
 }

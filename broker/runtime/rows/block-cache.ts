@@ -96,21 +96,13 @@ export class BlockCache {
   /** Returns the block that contains the given sequence number. */
   find(cached: CachedConversation, sequence: number): BlockView | undefined {
     const { blocks } = cached;
-    let low = 0;
-    let high = blocks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((blocks[middle]?.view.first ?? 0) <= sequence) low = middle + 1;
-      else high = middle;
-    }
-    const view = blocks[low - 1]?.view;
+    const view = blocks[countStartedBy(blocks, sequence) - 1]?.view;
     return view !== undefined && sequence <= view.last ? view : undefined;
   }
 
   add(cached: CachedConversation, view: BlockView, bytes: number): void {
     const { blocks } = cached;
-    let at = blocks.length;
-    while (at > 0 && (blocks[at - 1]?.view.first ?? 0) > view.first) at--;
+    const at = countStartedBy(blocks, view.first);
     if (blocks[at - 1]?.view.first === view.first) return;
     blocks.splice(at, 0, { view, bytes });
     this.#charge(cached, bytes);
@@ -165,4 +157,16 @@ export class BlockCache {
     if (cached.newer === undefined) this.#newest = cached.older;
     else cached.newer.older = cached.older;
   }
+}
+
+/** Returns how many of the blocks start at or before the sequence number. */
+function countStartedBy(blocks: readonly CachedBlock[], sequence: number): number {
+  let low = 0;
+  let high = blocks.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((blocks[middle]?.view.first ?? 0) <= sequence) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
