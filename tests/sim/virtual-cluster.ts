@@ -207,6 +207,7 @@ export function createReplicaReads(store: Store): StoreReads {
       accounts: unit.accounts,
       heads: unit.heads,
       overlays: unit.overlays,
+      evictedThreads: unit.evictedThreads,
       erasures: unit.erasures,
       held: unit.held,
       access: unit.access,

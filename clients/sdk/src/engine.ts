@@ -672,11 +672,6 @@ export class Engine implements ViewContext {
     this.#views.changed(id);
   }
 
-  /** Has no effect in a follower, whose leader reports the markers. */
-  resendReads(ids: readonly ConversationId[]): void {
-    if (!this.#proxy) for (const id of ids) this.#markers.onStored(id, this.#own.reads.get(id));
-  }
-
   checkRead(id: ConversationId, range: ReadRange, report: (sequence: Sequence) => void): void {
     const { encryption, encryptedFrom = 0 } = this.getLog(id)?.resource ?? {};
     const reportIfNew = (sequence: Sequence): unknown => sequence > range.after && report(sequence);

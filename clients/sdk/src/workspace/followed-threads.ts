@@ -72,7 +72,7 @@ class FollowedList implements FollowedThreads {
   readonly #checked = new WeakSet<FollowedThread>();
   /** The server's state, without this device's markers and unread marks. */
   #loaded: Required<Omit<FollowedState, 'failed'>> | undefined;
-  #publishing: Promise<void> | undefined;
+  #isPublishing = false;
   #stops: (() => void)[] = [];
   #pageCount = 1;
   #isLive = false;
@@ -235,8 +235,10 @@ class FollowedList implements FollowedThreads {
     if (change === 'queued') this.#read.set(key, marker.readThrough);
     else this.#read.delete(key);
     // Marking a conversation's threads queues hundreds of markers at once.
-    this.#publishing ??= Promise.resolve().then(() => {
-      this.#publishing = undefined;
+    if (this.#isPublishing) return;
+    this.#isPublishing = true;
+    void Promise.resolve().then(() => {
+      this.#isPublishing = false;
       const { failed } = this.get();
       this.#publish(failed === undefined ? {} : { failed });
     });

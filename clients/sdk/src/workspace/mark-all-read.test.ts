@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ANA, BO, ClientFixture, userId } from '../../test/client-fixture.ts';
 import type { Client } from '../client-interface.ts';
+import type { ReceiptMark } from '../protocol/contract.ts';
 import { memoryStore } from '../storage/memory.ts';
 import { followedThreads } from './followed-threads.ts';
 import { markAllRead } from './mark-all-read.ts';
@@ -82,7 +83,12 @@ describe('marking all conversations as read', () => {
     const state = mark();
     await fixture.advance(10_000);
     assert.deepEqual([state.get(), countRead()], ['queued', 0]);
-    fixture.server.onRequest = () => undefined;
+    fixture.server.onRequest = ({ call }) => {
+      if (call?.method !== 'Messages.Report') return undefined;
+      for (const marker of (call.request as { read: ReceiptMark[] }).read)
+        fixture.server.setMarker(ANA, 'read', marker);
+      return { result: {} };
+    };
     await fixture.advance(10_000);
     assert.deepEqual([state.get(), countRead()], ['done', 3]);
   });

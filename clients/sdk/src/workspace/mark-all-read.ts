@@ -1,7 +1,8 @@
 /** Marks many conversations as read, and reports how far the change has come. */
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
-import type { ConversationId } from '../protocol/contract.ts';
+import type { Engine } from '../engine.ts';
+import type { ConversationId, ReceiptMark } from '../protocol/contract.ts';
 import { Cell, type Store } from '../store.ts';
 
 /**
@@ -15,6 +16,7 @@ const CHECK_MS = 200;
 const CONFIRM_MS = 5_000;
 /** The server does not respond to markers, so a rejection shows only as a missing confirmation. */
 const RESEND_MS = 15_000;
+const RESEND_MAX = 1_000;
 
 /** Does not mark thread replies as read. The store is updated while it has subscribers. */
 export function markAllRead(client: Client, ids: readonly ConversationId[]): Store<MarkAllState> {
@@ -40,7 +42,7 @@ export function markAllRead(client: Client, ids: readonly ConversationId[]): Sto
     if (phase !== 'stopped') cancel = host.after(CHECK_MS, check);
     if (nowMs - sentMs >= RESEND_MS) {
       sentMs = nowMs;
-      engine.resendReads(unconfirmed);
+      resendMarkers(engine, unconfirmed);
     }
     const isStored = isWritten && saved && engine.mayWrite();
     const isOverdue = phase !== 'live' || nowMs - startMs >= CONFIRM_MS;
@@ -51,4 +53,22 @@ export function markAllRead(client: Client, ids: readonly ConversationId[]): Sto
     if (by > 0) check();
   });
   return state;
+}
+
+/** After a failure, the next round sends the markers again. */
+function resendMarkers(engine: Engine, ids: readonly ConversationId[]): void {
+  if (!engine.isReady()) return;
+  const read: ReceiptMark[] = [];
+  for (const conversationId of ids.slice(0, RESEND_MAX)) {
+    const log = engine.getLog(conversationId);
+    const through = engine.own.reads.get(conversationId);
+    if (log === undefined || through === undefined) continue;
+    engine.checkRead(conversationId, { after: log.receipts.reported.read, through }, (sequence) => {
+      // The check of an encrypted marker ends later, and starts a request of its own.
+      if (read.push({ conversationId, sequence, epoch: log.epoch }) > 1) return;
+      Promise.resolve()
+        .then(() => engine.callWhenReady('Messages.Report', { read: read.splice(0) }))
+        .catch(() => undefined);
+    });
+  }
 }

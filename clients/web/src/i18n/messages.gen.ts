@@ -1,5 +1,5 @@
 /** Generated from messages/ by `npm run generate`; do not edit. */
-export const MESSAGE_COUNT = 893;
+export const MESSAGE_COUNT = 896;
 
 export type Messages = {
   welcomeAboard: (name: string) => string;
@@ -524,6 +524,9 @@ export type Messages = {
   unreadPage: {
     conversations: (count: number) => string;
     markAll: string;
+    marking: string;
+    markingQueued: string;
+    markingQueuedHint: string;
     more: string;
     rest: (count: number) => string;
     offline: string;

@@ -41,6 +41,7 @@ export function UnreadPage(): ReactNode {
         <div className="beginning" role="status">
           <Icon name={progress === 'done' ? 'check' : 'clock'} size={32} />
           <h2>{emptyText}</h2>
+          {progress === 'queued' && <p>{strings.unreadPage.markingQueuedHint}</p>}
         </div>
       ) : (
         <div className="page-bar">
