@@ -255,6 +255,43 @@ describe('a page among thousands of reaction changes', () => {
   });
 });
 
+describe('a page without thread replies', () => {
+  afterEach(() => fixture.end());
+
+  it('reports the range that it covers, even if it is empty', async () => {
+    const chat = await openChat();
+    const { broker, raw, conversationId, ann } = chat;
+    await chat.send(ann, 3);
+    await chat.send(ann, 2, () => ({ threadRoot: 2 }));
+    await chat.send(ann, 1, () => ({ threadRoot: 2, flags: SEND_FLAG.threadBroadcast }));
+    await chat.send(ann, 1, () => ({ threadRoot: 3 }));
+    await chat.toggleReaction(1, SKIPPED_ROWS_MAX);
+    const head = 7 + SKIPPED_ROWS_MAX;
+    for (const [position, sequences, from, through, root, cut] of [
+      [{}, [], 8, head, 0, true],
+      [{ before: 8 }, [1, 2, 3, 6], 1, 7, 2, false],
+      [{ before: 8, limit: 1 }, [6], 6, 7, 3, false],
+      [{ before: 8, notBefore: 5 }, [6], 5, 7, 2, false],
+      [{ after: 0, limit: 3 }, [1, 2, 3], 1, 3, 0, false],
+      [{ around: 4, limit: 2 }, [3, 6], 3, 6, 2, false],
+    ] as const) {
+      const request = { conversationId, omitThreadReplies: true, ...position };
+      const page = await broker.pages.messages(raw, request);
+      const { coveredFrom, coveredThrough, oldestOmittedRoot } = page;
+      assert.deepEqual(
+        [
+          page.messages.map(({ sequence }) => sequence),
+          coveredFrom,
+          coveredThrough,
+          oldestOmittedRoot,
+          page.cut,
+        ],
+        [sequences, from, through, root, cut],
+      );
+    }
+  });
+});
+
 describe('exports and erasures', () => {
   afterEach(() => fixture.end());
 

@@ -19,6 +19,7 @@ import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
 import type { StoreReads } from '../runtime/store-reads.ts';
 import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
+import { MainTimelineFilter, type Coverage } from './main-timeline.ts';
 import { encodeMessages } from './message-writer.ts';
 import { isErased, renderReceipt, renderRow, isTimelineRow } from './render.ts';
 
@@ -43,6 +44,8 @@ const listResponseCodec = getCodec(ListMessagesResponseSchema);
 export interface PageLimits {
   readonly limit: number;
   readonly bytesMax: number;
+  /** Set if the response reports its range, so that the client can continue after an empty page. */
+  readonly mayBeEmpty?: boolean;
 }
 
 export interface Page {
@@ -83,7 +86,7 @@ async function listMessages(
     );
   const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: { first: 1 }, index: 0 };
-  const { rows, isCut } = await readPage(context.reads, readable, request);
+  const { rows, isCut, coverage } = await readPage(context.reads, readable, request);
   const samples = await sampleTimeline(
     context.reads,
     readable,
@@ -91,7 +94,14 @@ async function listMessages(
   );
   const { head, first, index } = readable;
   // Protobuf messages can be concatenated, so write `messages` first and then all other fields.
-  const rest = listResponseCodec.encode({ asOf: head, first, head, samples, cut: isCut });
+  const rest = listResponseCodec.encode({
+    asOf: head,
+    first,
+    head,
+    samples,
+    cut: isCut,
+    ...coverage,
+  });
   return { response: () => encodeMessages(MESSAGES_FIELD, readable, rows, rest), index };
 }
 
@@ -99,27 +109,50 @@ async function readPage(
   reads: StoreReads,
   at: ReadableConversation,
   request: Plain<ListMessagesRequest>,
-): Promise<Page> {
-  const limit = clampPageSize(request.limit);
-  const want = { limit, bytesMax: PAGE_BYTES_MAX };
+): Promise<Page & { readonly coverage?: Coverage | undefined }> {
   const { before, after, around, atTimeMs, sequence } = request;
   if (sequence !== undefined) {
     const row =
       (await readEarlierKeys(reads, at, sequence)) ?? (await readMessage(reads, at, sequence));
     return { rows: [row], isCut: false };
   }
-  if (after !== undefined) return readMessagesAfter(reads, at, after + 1, want);
-  if (before !== undefined)
-    return readMessagesBefore(reads, at, Math.min(before - 1, at.head), want);
+  const isShown = (row: CurrentRow): boolean => isVisible(at, row);
+  const filter = request.omitThreadReplies ? new MainTimelineFilter(at, isShown) : undefined;
+  const limit = clampPageSize(request.limit);
+  const want = {
+    limit,
+    bytesMax: PAGE_BYTES_MAX,
+    isWanted: filter?.isWanted ?? isShown,
+    mayBeEmpty: request.omitThreadReplies,
+  };
   const middle = atTimeMs === undefined ? around : await reads.findSequenceAt(at.raw, atTimeMs);
-  if (middle === undefined) return readMessagesBefore(reads, at, at.head, want);
-  const older = await readMessagesBefore(reads, at, Math.min(middle, at.head), {
+  const scope = filter ? { ...at, first: Math.max(at.first, request.notBefore) } : at;
+  const position = after ?? middle ?? (before ?? Infinity) - 1;
+  const split = Math.min(Math.max(position, scope.first - 1), at.head);
+  let page: Page;
+  if (after !== undefined) page = await readRowsAfter(reads, scope, split + 1, want);
+  else if (middle === undefined) page = await readMessagesBefore(reads, scope, split, want);
+  else page = await readMessagesAround(reads, scope, split, want);
+  return { ...page, coverage: filter?.getCoverage(page.rows, split) };
+}
+
+/** Returns half a page up to and including `middle`, and fills the page with the messages after it. */
+async function readMessagesAround(
+  reads: StoreReads,
+  at: ReadableConversation,
+  middle: number,
+  want: PageLimits & { readonly isWanted: (row: CurrentRow) => boolean },
+): Promise<Page> {
+  const { limit, bytesMax } = want;
+  const older = await readMessagesBefore(reads, at, middle, {
+    ...want,
     limit: Math.ceil(limit / 2),
-    bytesMax: PAGE_BYTES_MAX / 2,
+    bytesMax: bytesMax / 2,
   });
-  const newer = await readMessagesAfter(reads, at, Math.max(middle + 1, at.first), {
+  const newer = await readRowsAfter(reads, at, middle + 1, {
+    ...want,
     limit: limit - older.rows.length,
-    bytesMax: PAGE_BYTES_MAX - older.rows.reduce((sum, row) => sum + getRowBytes(row), 0),
+    bytesMax: bytesMax - older.rows.reduce((sum, row) => sum + getRowBytes(row), 0),
   });
   return { rows: [...older.rows, ...newer.rows], isCut: older.isCut || newer.isCut };
 }
@@ -228,16 +261,7 @@ export async function readMessagesBefore(
   return { rows: found.rows.reverse(), isCut: found.isCut };
 }
 
-/** Returns the oldest messages starting at `from`. */
-export async function readMessagesAfter(
-  reads: StoreReads,
-  at: ReadableConversation,
-  from: number,
-  want: PageLimits,
-): Promise<Page> {
-  return readRowsAfter(reads, at, from, { ...want, isWanted: (row) => isVisible(at, row) });
-}
-
+/** Returns the oldest wanted rows starting at `from`. */
 export async function readRowsAfter(
   reads: StoreReads,
   at: ReadableConversation,
@@ -291,8 +315,8 @@ class PageBuilder {
   addBatch(rows: readonly CurrentRow[], isWanted: (row: CurrentRow) => boolean): void {
     for (const row of rows) {
       // Clients continue from a page's last message, so an empty page would end the history.
-      if (this.space > 0 && this.#skipped >= SKIPPED_ROWS_MAX && this.rows.length > 0)
-        this.isCut = true;
+      const mayEnd = this.rows.length > 0 || this.#limits.mayBeEmpty === true;
+      if (this.space > 0 && this.#skipped >= SKIPPED_ROWS_MAX && mayEnd) this.isCut = true;
       if (this.space <= 0) return;
       if (isWanted(row)) this.#add(row);
       else this.#skipped++;

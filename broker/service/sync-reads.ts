@@ -22,6 +22,7 @@ import type { ConversationView } from '../conversation/contract.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
 import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
 import { listMemberIds, renderMembers } from './conversation-reads.ts';
+import { MainTimelineFilter } from './main-timeline.ts';
 import {
   resolveCursor,
   isVisible,
@@ -78,7 +79,7 @@ export async function syncConversation(
   };
   if (!page.first) return { response: shared, index: readable.index };
   return {
-    response: { ...shared, ...(await readFirstPage(context, readable, after, request.limit)) },
+    response: { ...shared, ...(await readFirstPage(context, readable, after, request)) },
     index: readable.index,
   };
 }
@@ -104,25 +105,30 @@ async function readFirstPage(
   context: ReadContext,
   at: ReadableConversation,
   after: number,
-  limit: number,
+  { limit, omitMembers, omitThreadReplies }: Plain<SyncConversationRequest>,
 ): Promise<Fields<SyncConversationResponse>> {
   const { reads, caller } = context;
   const above = { ...at, first: after + 1 };
+  const isShown = (row: CurrentRow): boolean => isVisible(at, row);
+  const filter = omitThreadReplies ? new MainTimelineFilter(at, isShown) : undefined;
   const { rows, isCut } = await readMessagesBefore(reads, above, at.head, {
     limit: clampPageSize(limit),
     bytesMax: PAGE_BYTES_MAX,
+    isWanted: filter?.isWanted ?? isShown,
+    mayBeEmpty: omitThreadReplies,
   });
   const view = await reads.loadConversation(at.raw);
   if (view === undefined) throw unknownConversationError();
-  const oldest = rows[0];
+  const coverage = filter?.getCoverage(rows, at.head);
   const isShort = rows.length < clampPageSize(limit) && !isCut;
-  const isWhole = isShort || oldest === undefined || oldest.sequence <= after + 1;
+  const before = coverage?.coveredFrom ?? rows[0]?.sequence ?? at.head + 1;
   const last = rows.findLast(({ row }) => new RowView(row).has(ROW_FLAG.countable));
   return {
     messages: rows.map((row) => renderMessage(at, row)),
-    hole: isWhole ? undefined : { after, before: oldest.sequence },
+    hole: isShort || before <= after + 1 ? undefined : { after, before },
+    oldestOmittedRoot: coverage?.oldestOmittedRoot ?? 0,
     conversation: toConversationFields(view, caller.user, last, context.reads.historyMs),
-    members: view.kind === 'group' ? renderMembers(view, listMemberIds(view)) : [],
+    members: view.kind === 'group' && !omitMembers ? renderMembers(view, listMemberIds(view)) : [],
     receipts: getPeerReceipts(view, caller.user),
     counts: view.kind === 'group' ? countOwnReceipts(context, view, rows) : [],
     cursor: { epoch: reads.epoch, sequence: at.head },
@@ -141,20 +147,19 @@ function countOwnReceipts(
   rows: readonly CurrentRow[],
 ): Sparse<ReceiptCounts>[] {
   const user = context.caller.user;
-  const unreachable = context.reads.countQueued(view, user);
-  const [from, through] = [rows[0]?.sequence, rows.at(-1)?.sequence];
+  const own = rows.filter((row) => sameBytes(new RowView(row.row).sender, user));
+  const [from, through] = [own[0]?.sequence, own.at(-1)?.sequence];
   if (from === undefined || through === undefined) return [];
+  const unreachable = context.reads.countQueued(view, user);
   const receipts = view.computeReceipts({ from, through });
-  return rows
-    .filter((row) => sameBytes(new RowView(row.row).sender, user))
-    .map((row) => {
-      const counts = receipts.counts(row.sequence, user, user);
-      return {
-        sequence: row.sequence,
-        ...counts,
-        queued: Math.min(unreachable, counts.of - counts.delivered),
-      };
-    });
+  return own.map((row) => {
+    const counts = receipts.counts(row.sequence, user, user);
+    return {
+      sequence: row.sequence,
+      ...counts,
+      queued: Math.min(unreachable, counts.of - counts.delivered),
+    };
+  });
 }
 
 async function readDirectory(

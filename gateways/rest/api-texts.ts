@@ -401,10 +401,15 @@ ListMessagesRequest: Set at most one of before, after, around, atTimeMs and sequ
 ListMessagesRequest.limit: From 1 to 200. Defaults to 50.
 ListMessagesRequest.samples: The number of (sequence, time) pairs to sample across the whole readable range, from 0 to 64.
 ListMessagesRequest.sequence: Returns only the message with this sequence number. A member gets an MLS commit this way even if clearing the history or retention has removed it from the pages.
+ListMessagesRequest.omitThreadReplies: Omits the replies that appear only in a thread whose root you can read. The page can then be empty and \`cut\`, so continue from \`coveredFrom\` or \`coveredThrough\`. Has no effect with \`sequence\`.
+ListMessagesRequest.notBefore: With \`omitThreadReplies\`, excludes the messages before this sequence number, such as those that you already have.
 ListMessagesResponse.messages: Oldest first.
 ListMessagesResponse.asOf: The latest sequence number at the time of the read.
 ListMessagesResponse.first: The first sequence number that the caller can read.
 ListMessagesResponse.cut: True if fewer messages than requested were returned because of the page's size, many skipped rows or an unavailable archive. The next page starts where this one ends.
+ListMessagesResponse.coveredFrom: With \`omitThreadReplies\`, the first sequence number of the range that the page covers.
+ListMessagesResponse.coveredThrough: With \`omitThreadReplies\`, the last sequence number of the range that the page covers.
+ListMessagesResponse.oldestOmittedRoot: The oldest root of an omitted reply, or 0 if the page omits none. If \`first\` later passes this root, the main timeline includes its replies.
 SearchMessagesRequest.query: Words, partial words and exact phrases in double quotes. A message must match all of them. May be empty if a filter is set.
 SearchMessagesRequest.conversationId: If empty, all of your conversations are searched.
 SearchMessagesRequest.kind: One of: file, link, media. If empty, all kinds match.
@@ -833,10 +838,13 @@ Unavailable.all: True if the server cannot name the conversations, so any of the
 RecentMessages: Forwarded from the broker without decoding, as parley.broker.v1.ViewMessages. The two messages have the same fields.
 SyncConversationRequest.cursor: If absent, starts at the first readable row.
 SyncConversationRequest.limit: The number of recent messages to return after the cursor. The default is 50, and the maximum is 200.
+SyncConversationRequest.omitMembers: Omits \`members\`, which grows with the group. \`Conversations.ListMembers\` returns them in pages.
+SyncConversationRequest.omitThreadReplies: Omits thread replies from \`messages\`, as in \`Messages.List\`.
 SyncConversationResponse.changed: The current state of messages at or before the cursor that have changed since, without duplicates.
 SyncConversationResponse.messages: The latest messages after the cursor, oldest first.
 SyncConversationResponse.cursor: Store this cursor after the last page.
 SyncConversationResponse.counts: In groups, the receipt counts for the caller's own messages in \`messages\`.
+SyncConversationResponse.oldestOmittedRoot: The oldest root of a reply that \`messages\` omits, or 0 if it omits none.
 Hole: A gap that covers the sequence numbers between \`after\` and \`before\`, exclusive.
 OpenRequest: The field numbers match ClientFrame.
 OpenRequest.hello: If this has no token, the token in the request's Authorization header is used.

@@ -2,6 +2,7 @@
  * Pagination for the fake server. Pages are contiguous, and are truncated if the total size of their messages would be
  * too large.
  */
+import { getThreadFields, isHiddenReply } from '../src/log/thread-summary.ts';
 import type { LogRow, Message } from '../src/protocol/contract.ts';
 import type { FakeConversation } from './fake-conversation.ts';
 
@@ -32,12 +33,58 @@ export function buildPage(
   { first, most }: { readonly first: number; readonly most: number },
 ): object {
   const { head } = conversation;
+  const from = Math.max(first, Number(request['notBefore'] ?? 0));
+  if (request['omitThreadReplies'] === true && request['atTimeMs'] === undefined)
+    return {
+      ...buildMainPage(conversation, request, { first, most, from }),
+      asOf: head,
+      first,
+      head,
+    };
   const [older, newer] = splitAtPosition(conversation, request, first);
   const isCut = older.length + newer.length > most;
   const below = isCut ? older.slice(-Math.ceil(most / (newer.length === 0 ? 1 : 2))) : older;
   const above = isCut ? newer.slice(0, most - below.length) : newer;
   const messages = [...below, ...above];
   return { messages, asOf: head, first, head, ...(isCut ? { cut: true } : {}) };
+}
+
+/** Builds a page without thread replies, which covers the rows up to the next message on each side. */
+export function buildMainPage(
+  conversation: FakeConversation,
+  request: Record<string, unknown>,
+  {
+    first,
+    most,
+    from = first,
+  }: { readonly first: number; readonly most: number; readonly from?: number },
+): {
+  messages: Message[];
+  coveredFrom: number;
+  coveredThrough: number;
+  oldestOmittedRoot: number;
+  cut: boolean;
+} {
+  const { head } = conversation;
+  const { before = Infinity, after, around, limit = 50 } = request as Record<string, number>;
+  const size = Math.min(limit, most);
+  const split = Math.min(after ?? around ?? before - 1, head);
+  const isOmitted = (each: Message): boolean => isHiddenReply(getThreadFields(each), first);
+  const main = conversation.getPage(from, head).filter((each) => !isOmitted(each));
+  const at = main.findLastIndex(({ sequence }) => sequence <= split) + 1;
+  const olderCount = after === undefined ? Math.ceil(size / (around === undefined ? 1 : 2)) : 0;
+  const start = Math.max(0, at - olderCount);
+  const end = (after ?? around) === undefined ? at : start + size;
+  const coveredFrom = (main[start - 1]?.sequence ?? from - 1) + 1;
+  const coveredThrough = (main[end]?.sequence ?? head + 1) - 1;
+  const roots = conversation
+    .getPage(coveredFrom, coveredThrough)
+    .filter(isOmitted)
+    .map((each) => getThreadFields(each).threadRoot ?? 0);
+  const messages = main.slice(start, end);
+  const oldestOmittedRoot = roots.length === 0 ? 0 : Math.min(...roots);
+  const cut = size < limit && messages.length === size;
+  return { messages, coveredFrom, coveredThrough, oldestOmittedRoot, cut };
 }
 
 /** Returns the older and the newer messages on either side of the requested position. */

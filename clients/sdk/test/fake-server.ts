@@ -15,7 +15,7 @@ import type {
   TransportEvents,
 } from '../src/connection/transport.ts';
 import { FakeConversation } from './fake-conversation.ts';
-import { buildChangedPage, buildPage } from './fake-pages.ts';
+import { buildChangedPage, buildMainPage, buildPage } from './fake-pages.ts';
 
 /** The maximum number of rows to push on resume, across all conversations. If there are more, the server pushes a gap instead. */
 export const RESUME_ROWS_MAX = 256;
@@ -489,12 +489,20 @@ export class FakeConnection implements TransportConnection {
     const changed = buildChangedPage(conversation, cursor, { above: changesAbove, most });
     if (request['pageToken'] !== undefined) return changed;
     const above = conversation.getPage(cursor + 1, conversation.head);
-    const messages = above.slice(-Math.min(limit, most));
-    const before = messages[0]?.sequence ?? conversation.head + 1;
+    const first = conversation.members.get(this.userId)?.historyFrom ?? 1;
+    const main =
+      request['omitThreadReplies'] === true
+        ? buildMainPage(conversation, { limit }, { first, most, from: cursor + 1 })
+        : undefined;
+    const messages = main?.messages ?? above.slice(-Math.min(limit, most));
+    const before = main?.coveredFrom ?? messages[0]?.sequence ?? conversation.head + 1;
     return {
       ...changed,
       messages,
-      ...(above.length > messages.length ? { hole: { after: cursor, before } } : {}),
+      ...(main?.oldestOmittedRoot ? { oldestOmittedRoot: main.oldestOmittedRoot } : {}),
+      ...(above.some(({ sequence }) => sequence < before)
+        ? { hole: { after: cursor, before } }
+        : {}),
       conversation: conversation.getResource(this.userId),
       cursor: { epoch: conversation.epoch, sequence: conversation.head },
     };

@@ -468,7 +468,7 @@ export class AccountKeys {
     // The server's list may be incomplete, so the account's own records count too.
     await encrypted.share();
     if (state.get().hasRecovery || encrypted.recent.length > 0) return true;
-    return (await listEncrypted((...args) => client.call(...args))).length > 0;
+    return (await listEncrypted(client)).length > 0;
   }
 
   /** Whether another device was linked with these keys. */

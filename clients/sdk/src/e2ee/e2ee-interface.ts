@@ -23,6 +23,7 @@ import type {
   EncryptionContext,
   EncryptedConversations,
 } from '../encrypted/encryption-interface.ts';
+import type { EncryptedList } from '../sync/sync.ts';
 import type { Store } from '../store.ts';
 import type { CallServer } from '../protocol/server-calls.ts';
 
@@ -233,6 +234,9 @@ export interface E2eeClient {
   hasStorageFailed?(): boolean;
   /** Waits for a connection if the client is disconnected. */
   readonly call: CallServer;
+  /** Waits for the client's own conversation list. Storing that list may need the keys, so hold no lock meanwhile. */
+  waitForList?(): Promise<void>;
+  getEncryptedList?(): EncryptedList | undefined;
   /**
    * Returns the local copy of the conversation, including the latest rows. Returns undefined if the conversation does
    * not have any messages yet.

@@ -48,7 +48,6 @@ import { createSignalCipher } from './signal-cipher.ts';
 import type { Bytes } from './suite.ts';
 import { VerifiedMarks } from './verified-marks.ts';
 import { waitOrAbort } from './wait-or-abort.ts';
-import type { Call } from './vault.ts';
 
 /** The components that require the platform's cryptography and the device's storage. */
 interface CryptoContext {
@@ -498,7 +497,8 @@ class Encryption implements EndToEnd, EncryptionPort {
       // This also encrypts the marks with a new scheduled key, before `forward` deletes the old one.
       if (!(await opened.verified.sync())) nextMs = RETRY_MS;
       this.#isApproved ||= wasLocked && opened.account.account !== undefined;
-      if (this.#isApproved) for (const id of await listEncrypted(this.#call)) this.#waiting.add(id);
+      if (this.#isApproved)
+        for (const id of await listEncrypted(this.#getClient())) this.#waiting.add(id);
       this.#isApproved = false;
       this.#runDetached(() => opened.forward.run());
       if (opened.account.account !== undefined) await opened.renewals.run();
@@ -513,6 +513,8 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   async #checkAccount(account: AccountKeys): Promise<void> {
     await account.check();
+    // The later checks can then reuse the client's list instead of fetching every conversation again.
+    await this.#getClient().waitForList?.();
     if (this.#replacesUnusedKeys)
       await account.replaceUnused('if-due').catch((error: unknown) => {
         // A rejected replacement must not keep the other checks from running.
@@ -679,7 +681,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     await known.load();
     const seal = new MessageCipher(groups.suite.signature);
     const renewals = new Renewals({
-      call: this.#call,
+      client,
       shelf: store,
       listKnown: () => sealed.recent,
       renew: (id) => this.#getKeys(id, opened).renew(),
@@ -701,8 +703,6 @@ class Encryption implements EndToEnd, EncryptionPort {
       throw new ClientError('FEATURE_DISABLED', 'this platform cannot encrypt');
     return opened;
   }
-
-  readonly #call: Call = (...args) => this.#getClient().call(...args);
 
   #getClient(): E2eeClient {
     if (this.#client === undefined)

@@ -99,7 +99,7 @@ export class ForwardSecrecy {
     const { withdrawn } = this.#progress;
     const isWithdrawn = withdrawn !== undefined && this.#hasPassed(GRACE_MS, withdrawn.atMs);
     let isComplete = true;
-    for (const id of await listEncrypted(this.#call))
+    for (const id of await listEncrypted(client))
       await this.secrets.sweep(id).catch((error: unknown) => {
         if (getReason(error) !== 'NOT_A_MEMBER') isComplete = false;
       });

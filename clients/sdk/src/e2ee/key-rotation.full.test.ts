@@ -42,7 +42,7 @@ describe('key rotation', () => {
     const events: string[] = [];
     const renewals = new Renewals({
       shelf,
-      call: async (method) => readWire(method, {}),
+      client: { call: async (method) => readWire(method, {}) },
       listKnown: () => [DM],
       renew: async () => void events.push('rekey'),
     });

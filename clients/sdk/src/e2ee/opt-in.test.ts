@@ -3,6 +3,8 @@ import { describe, it } from 'mocha';
 import { E2eeDevice } from '../../test/e2ee-device.ts';
 import { DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { ANA, BO } from '../../test/client-fixture.ts';
+import { readWire } from '../protocol/read-wire.ts';
+import type { Method } from '../protocol/server-calls.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import { areKeysAbandoned } from './opt-in.ts';
 
@@ -125,8 +127,8 @@ describe('optional encryption', () => {
     const client = {
       isOptional: () => true,
       deviceId: () => 'a3',
-      call: async (method: string, request: object) =>
-        fixture.server.call(ANA, 'a3', method, request),
+      call: async (method: Method, request: object) =>
+        readWire(method, fixture.server.call(ANA, 'a3', method, request)),
     } as unknown as E2eeClient;
     const none = { recent: [], share: async () => undefined };
     const isAbandoned = (state: EncryptionState): Promise<boolean> =>

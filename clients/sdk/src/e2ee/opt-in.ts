@@ -70,5 +70,5 @@ export async function areKeysAbandoned(
   // Also check the account's own records, because the server's list may be incomplete.
   await encrypted.share();
   if (encrypted.recent.length > 0) return false;
-  return (await listEncrypted((...args) => client.call(...args))).length === 0;
+  return (await listEncrypted(client)).length === 0;
 }

@@ -5,10 +5,12 @@
 import type { ConversationId } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import type { DeviceStore } from './device-store.ts';
-import type { Call } from './vault.ts';
+import type { E2eeClient } from './e2ee-interface.ts';
+
+type ListClient = Pick<E2eeClient, 'call' | 'getEncryptedList'>;
 
 interface RenewalsDependencies {
-  readonly call: Call;
+  readonly client: ListClient;
   readonly shelf: DeviceStore;
   /** Encrypted conversations that the server might omit from its list. */
   readonly listKnown: () => readonly ConversationId[];
@@ -35,10 +37,10 @@ export class Renewals {
   }
 
   async run(): Promise<void> {
-    const { shelf: store, call, listKnown, renew } = this.#deps;
+    const { shelf: store, client, listKnown, renew } = this.#deps;
     const owed = new Set((await store.all(OWED)).keys());
     if (owed.delete(ALL)) {
-      for (const id of [...(await listEncrypted(call)), ...listKnown()]) owed.add(id);
+      for (const id of [...(await listEncrypted(client)), ...listKnown()]) owed.add(id);
       const each = [...owed].map((id) => [[OWED, id], true] as const);
       await store.write(...each, [[OWED, ALL], undefined]);
     }
@@ -64,19 +66,37 @@ export class Renewals {
   }
 }
 
-/** Returns all of this user's encrypted conversations. */
-export async function listEncrypted(call: Call): Promise<ConversationId[]> {
-  const found: ConversationId[] = [];
+/** Returns all of this user's encrypted conversations. If the client has listed them, only the changes are fetched. */
+export async function listEncrypted(client: ListClient): Promise<ConversationId[]> {
+  const listed = client.getEncryptedList?.();
+  if (listed !== undefined)
+    try {
+      return await applyChanges(client, listed.ids, { since: listed.since });
+    } catch (error) {
+      // The token has expired, or the server was restored.
+      if (getReason(error) !== 'BAD_CURSOR') throw error;
+    }
+  return applyChanges(client, [], {});
+}
+
+async function applyChanges(
+  client: ListClient,
+  known: readonly ConversationId[],
+  position: { readonly since?: string },
+): Promise<ConversationId[]> {
+  const found = new Set(known);
   let pageToken = '';
   for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await call('Sync.ListConversations', {
+    const answer = await client.call('Sync.ListConversations', {
       pageSize: PAGE_SIZE,
+      ...position,
       ...(pageToken === '' ? {} : { pageToken }),
     });
+    for (const id of answer.removed) found.delete(id);
     for (const { conversationId, encryption } of answer.conversations)
-      if (encryption === 'mls') found.push(conversationId);
+      if (encryption === 'mls') found.add(conversationId);
     pageToken = answer.nextPageToken ?? '';
     if (pageToken === '') break;
   }
-  return found;
+  return [...found];
 }

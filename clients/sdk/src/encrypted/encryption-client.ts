@@ -15,6 +15,7 @@ import type {
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { type OwnTable, type StoredPair, type StorePut, under } from '../storage/store-port.ts';
 import { expectResource } from '../sync/expect-resource.ts';
+import type { EncryptedList } from '../sync/sync.ts';
 import { isEncryptionOptional } from './plaintext-reasons.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
@@ -88,6 +89,14 @@ export class EncryptionClient implements E2eeClient {
   async call<M extends Method>(method: M, request: MethodRequests[M]): Promise<MethodResponses[M]> {
     while (!this.isReady()) await this.#waitForConnection();
     return this.#context.client.call(method, request);
+  }
+
+  waitForList(): Promise<void> {
+    return this.#context.sync().waitForList();
+  }
+
+  getEncryptedList(): EncryptedList | undefined {
+    return this.#context.sync().encryptedList;
   }
 
   conversation(id: ConversationId): ConversationResource | undefined {

@@ -20,6 +20,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { Store } from '../store.ts';
 import type { BatchDecryptor } from '../sync/sync.ts';
+import type { EncryptedList } from '../sync/sync.ts';
 import type { SyncEvent, SyncMachine } from '../sync/sync-machine.ts';
 import type { CallServer, Method } from '../protocol/server-calls.ts';
 
@@ -139,6 +140,8 @@ export interface EncryptionContext {
     readonly machine: Pick<SyncMachine, 'logs' | 'pushCount'>;
     push(event: SyncEvent): void;
     settled(): Promise<void>;
+    waitForList(): Promise<void>;
+    readonly encryptedList: EncryptedList | undefined;
   };
   refreshViews(): void;
   /** Called when a newly arrived message from another user has been decrypted. */

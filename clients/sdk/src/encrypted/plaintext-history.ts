@@ -78,7 +78,7 @@ export function recordCachedPlaintext(
 ): void {
   if (record.plaintextThrough !== undefined) return;
   const isUnopened = record.encryptedFrom === undefined && log?.resource.encryption !== 'mls';
-  record.plaintextThrough = isUnopened ? (log?.ranges.at(-1)?.through ?? 0) : 0;
+  record.plaintextThrough = isUnopened ? (log?.mainRanges.at(-1)?.through ?? 0) : 0;
 }
 
 /** Copies `plaintextThrough` into a resource, overwriting any value from the server. Returns true if the value changed. */

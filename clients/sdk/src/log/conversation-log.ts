@@ -48,7 +48,7 @@ import {
   withIgnored,
 } from './unread.ts';
 import { isThreadOnly } from '../../../../core/portable/messages/thread-only.ts';
-import { withSummary } from './thread-summary.ts';
+import { getThreadFields, isHiddenReply, withSummary } from './thread-summary.ts';
 
 /** The persisted form of a conversation's log. */
 export interface LogRecord {
@@ -58,12 +58,20 @@ export interface LogRecord {
   /** The highest sequence number seen so far. The conversation needs a sync whenever this is ahead of the cursor. */
   readonly head: Sequence;
   readonly ranges: Ranges;
+  readonly main?: MainRanges | undefined;
   readonly unread: Unread;
   readonly first: Sequence;
   readonly isDoubtful?: true;
   /** Other members' markers. The server sends them once and does not resend them when a device resumes. */
   readonly others?: Watermarks;
   readonly unconfirmed?: UnconfirmedExpiries | undefined;
+}
+
+/** The cached ranges, including those that were fetched without thread replies. */
+interface MainRanges {
+  readonly ranges: Ranges;
+  /** The oldest root of an omitted reply. Once the user can no longer read it, the main timeline needs its replies. */
+  readonly root: Sequence;
 }
 
 /** The messages that expired according to the device's wall clock, and the latest of their expiry times. */
@@ -105,7 +113,10 @@ export class ConversationLog {
   cursor: Sequence;
   head: Sequence;
   first: Sequence;
+  /** The ranges in which every message is cached. */
   ranges: Ranges;
+  /** Undefined until a response omits replies. */
+  main: MainRanges | undefined;
   unread: Unread;
   /**
    * True if this conversation was missing from the full conversation list and the server has not yet confirmed whether
@@ -131,6 +142,7 @@ export class ConversationLog {
     this.head = record.head;
     this.first = record.first;
     this.ranges = record.ranges;
+    this.main = record.main;
     this.unread = record.unread;
     this.isDoubtful = record.isDoubtful === true;
     this.unconfirmed = record.unconfirmed;
@@ -175,12 +187,50 @@ export class ConversationLog {
       first,
       others,
       ...doubt,
+      ...(this.main && { main: this.main }),
       ...(unconfirmed && { unconfirmed }),
     };
   }
 
   get isOnServer(): boolean {
     return this.head > 0 || (this.resource.createTimeMs ?? 0) > 0;
+  }
+
+  /** The ranges in which every message of the main timeline is cached. */
+  get mainRanges(): Ranges {
+    return this.main && this.main.root >= this.first ? this.main.ranges : this.ranges;
+  }
+
+  /** In an encrypted conversation, only the device can find mentions in replies and verify their threads. */
+  get mayOmitReplies(): boolean {
+    return this.resource.encryption !== 'mls';
+  }
+
+  changeRanges(change: (ranges: Ranges) => Ranges): void {
+    this.ranges = change(this.ranges);
+    this.main &&= { ...this.main, ranges: change(this.main.ranges) };
+  }
+
+  /** Records a cached range. `omittedRoot` is set if the range lacks thread replies. */
+  #addSpan(span: Span, omittedRoot = 0): void {
+    if (omittedRoot === 0) return this.changeRanges((ranges) => addSpan(ranges, span));
+    const { root = Infinity } = this.main ?? {};
+    this.main = {
+      ranges: addSpan(this.mainRanges, span),
+      root: root < this.first ? omittedRoot : Math.min(root, omittedRoot),
+    };
+  }
+
+  /** Whether the cache has every change to this message, and should receive the next ones. */
+  #isCurrent(message: Message): boolean {
+    const { sequence } = message;
+    if (findSpan(this.ranges, sequence)) return true;
+    const isReply = isHiddenReply(getThreadFields(message), this.first);
+    return !isReply && findSpan(this.mainRanges, sequence) !== undefined;
+  }
+
+  get #isEmpty(): boolean {
+    return this.ranges.length === 0 && !this.main?.ranges.length;
   }
 
   get owesSync(): boolean {
@@ -224,8 +274,7 @@ export class ConversationLog {
     if (head > this.head) this.head = head;
     // With an empty cache, there are no stale rows to update, so record the missing rows as a hole. Rows after the
     // resource's head still need a sync, because they change the preview and the unread count.
-    if (this.cursor < head && this.ranges.length === 0 && this.#buffered.length === 0)
-      this.#skipTo(head);
+    if (this.cursor < head && this.#isEmpty && this.#buffered.length === 0) this.#skipTo(head);
   }
 
   recordPush(number: number, { head = 0 }: ConversationResource): void {
@@ -251,7 +300,7 @@ export class ConversationLog {
     this.head = Math.max(this.head, head);
     // Without a message, the update does not reveal which of the skipped rows is the newest message.
     const isComplete = item.lastMessage !== undefined || head === this.cursor + 1;
-    if (this.ranges.length === 0 && isComplete) this.#skipTo(head);
+    if (this.#isEmpty && isComplete) this.#skipTo(head);
   }
 
   applyGap(gap: Gap): void {
@@ -319,7 +368,7 @@ export class ConversationLog {
 
   #receiveRow(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
     if (row.sequence <= this.cursor) {
-      if (findSpan(this.ranges, row.sequence) === undefined) this.#applyLate(row, context, outcome);
+      if (!this.#isCurrent(toMessage(row))) this.#applyLate(row, context, outcome);
       else if (row.senderUserId === context.me) outcome.own.push(row);
     } else if (row.sequence === this.cursor + 1) {
       this.cursor = row.sequence;
@@ -348,8 +397,7 @@ export class ConversationLog {
     const waiting = this.#buffered.sort((a, b) => a.sequence - b.sequence);
     this.#buffered = [];
     for (const row of waiting) {
-      const isPassed =
-        row.sequence <= this.cursor && findSpan(this.ranges, row.sequence) === undefined;
+      const isPassed = row.sequence <= this.cursor && !this.#isCurrent(toMessage(row));
       // The row reflects the state at the time it was pushed. If it follows an evicted row or is next to a hole, later
       // rows that changed it may already have been processed.
       if (isPassed && row.sequence < this.#controls.from) continue;
@@ -385,7 +433,7 @@ export class ConversationLog {
     if (isMine) outcome.own.push(whole);
     if (body?.member !== undefined || body?.update !== undefined || body?.created !== undefined)
       outcome.needsResource = true;
-    this.ranges = addSpan(this.ranges, { from: row.sequence, through: row.sequence });
+    this.#addSpan({ from: row.sequence, through: row.sequence });
     this.#moveHead(whole, context.messages.get(row.sequence), isMine, context);
   }
 
@@ -394,14 +442,15 @@ export class ConversationLog {
     const target = getTarget(row.body) ?? 0;
     // Skip messages that fall in a hole, because they may be missing earlier changes. Applying this change would make
     // such a message look as up to date as a freshly fetched copy that has all of them.
-    const held = findSpan(this.ranges, target) && context.messages.get(target);
+    const cached = context.messages.get(target);
+    const held = cached && this.#isCurrent(cached) ? cached : undefined;
     const isBlocked = context.isBlocked?.(row.senderUserId);
     if (held !== undefined)
       context.messages.set(target, applyControl(held, row, context.me, isBlocked));
     this.#ignoreIfBlocked(target, context);
     const last = this.resource.lastMessage;
     if (row.body?.delete !== undefined || row.body?.trim?.deleted === true) {
-      const removed = held || (last?.sequence === target ? last : undefined);
+      const removed = held ?? (last?.sequence === target ? last : undefined);
       if (removed !== undefined) this.onRemoved(removed, row.sequence, context.me);
       if (target > 0) (outcome.erased ??= []).push(target);
     }
@@ -432,7 +481,7 @@ export class ConversationLog {
     this.#erasePreview(from, through);
     if (from <= this.first) {
       this.first = Math.max(this.first, through + 1);
-      this.ranges = cutBelow(this.ranges, this.first);
+      this.changeRanges((ranges) => cutBelow(ranges, this.first));
       return;
     }
     this.evict({ from, through });
@@ -490,8 +539,7 @@ export class ConversationLog {
    */
   applyCommit(committed: Message, context: Pick<RowContext, 'me' | 'messages'>): void {
     const { messages } = context;
-    const isHeld = findSpan(this.ranges, committed.sequence) !== undefined;
-    if (!isHeld && committed.sequence < this.#controls.from) return;
+    if (!this.#isCurrent(committed) && committed.sequence < this.#controls.from) return;
     const held = messages.get(committed.sequence);
     // The message's row follows the commit, and has the timer that the server applied.
     const own = withTimer(committed, this.resource.messageTimerMs);
@@ -500,7 +548,7 @@ export class ConversationLog {
     this.#controls.replay(committed.sequence, context);
     const message = messages.get(committed.sequence) ?? committed;
     this.head = Math.max(this.head, message.sequence);
-    this.ranges = addSpan(this.ranges, { from: message.sequence, through: message.sequence });
+    this.#addSpan({ from: message.sequence, through: message.sequence });
     if (isThreadOnly(committed.content)) return;
     this.#offerPreview(message);
   }
@@ -521,13 +569,17 @@ export class ConversationLog {
     if (!isOutdated) {
       for (const message of [...(answer.changed ?? []), ...(answer.messages ?? [])])
         this.#mergeMessage(message, through, context, outcome);
-      const { hole } = answer;
+      outcome.needsResource = (answer.messages ?? []).some(
+        ({ sequence, content }) => sequence > this.cursor && content?.member,
+      );
+      const { hole, oldestOmittedRoot } = answer;
       const from = hole?.before ?? o.asked + 1;
       // Drop the cached ranges inside the hole. They only contain committed messages sent from this device, and the
       // response does not include later changes to those messages.
-      if (hole !== undefined)
-        this.ranges = [...cutAbove(this.ranges, o.asked), ...cutBelow(this.ranges, from)];
-      this.ranges = addSpan(this.ranges, { from: Math.max(from, this.first), through });
+      // The same applies to omitted replies.
+      const skipped = { from: o.asked + 1, through: oldestOmittedRoot ? through : from - 1 };
+      if (skipped.from <= skipped.through) this.evict(skipped);
+      this.#addSpan({ from: Math.max(from, this.first), through }, oldestOmittedRoot);
     }
     // The resource may be newer than the messages. Now that the messages are cached, any rows between them and the
     // resource's head have to be synced.
@@ -562,7 +614,7 @@ export class ConversationLog {
     const from = Math.max(this.first, covers.from ?? oldest ?? this.first);
     // The page does not cover rows that arrived after it was read.
     const through = Math.min(asOf, covers.through ?? newest ?? asOf);
-    this.ranges = addSpan(this.ranges, { from, through });
+    this.#addSpan({ from, through }, answer.oldestOmittedRoot);
     return true;
   }
 
@@ -588,6 +640,7 @@ export class ConversationLog {
   /** Marks all cached messages as missing, for example after CURSOR_TRUNCATED. */
   invalidate(first: Sequence): void {
     this.ranges = [];
+    this.main = undefined;
     this.first = Math.max(this.first, first);
     this.#buffered = [];
     this.#skipTo(this.head);
@@ -595,7 +648,10 @@ export class ConversationLog {
 
   /** Records that these messages were evicted from the cache. They become a hole, which is refetched when viewed. */
   evict({ from, through }: Span): void {
-    this.ranges = [...cutAbove(this.ranges, from - 1), ...cutBelow(this.ranges, through + 1)];
+    this.changeRanges((ranges) => [
+      ...cutAbove(ranges, from - 1),
+      ...cutBelow(ranges, through + 1),
+    ]);
   }
 
   /** Called when this user has left or been removed from the conversation, or when it no longer exists. */
@@ -609,7 +665,7 @@ export class ConversationLog {
   /** Returns the empty log that replaces this one after a deletion. Its head stands for the row of the deletion. */
   toDeleted(): ConversationLog {
     const { kind = 'group', peerUserId, encryption, head: listedHead = 0 } = this.resource;
-    const head = Math.max(this.head, listedHead, this.ranges.at(-1)?.through ?? 0) + 1;
+    const head = Math.max(this.head, listedHead, this.mainRanges.at(-1)?.through ?? 0) + 1;
     return ConversationLog.of({
       conversationId: this.id,
       kind,
@@ -632,6 +688,7 @@ export class ConversationLog {
     const { lastMessage: _lastMessage, ...rest } = this.resource;
     this.resource = { ...rest, head: 0 };
     this.ranges = [];
+    this.main = undefined;
     this.first = 1;
     this.cursor = head;
     this.head = head;

@@ -9,7 +9,7 @@ import { cutBelow, type Ranges, type Span } from './ranges.ts';
 interface LogFields {
   resource: ConversationResource;
   first: Sequence;
-  ranges: Ranges;
+  changeRanges(change: (ranges: Ranges) => Ranges): void;
 }
 
 /** Messages that the user has hidden locally but that the server does not know about yet. */
@@ -40,6 +40,6 @@ export function collectRemoved(log: LogFields, change: () => void): readonly Spa
   const hidden = (log.resource.me?.hidden ?? []).filter((sequence) => !before.has(sequence));
   const gone = hidden.map((sequence) => ({ from: sequence, through: sequence }));
   if (log.first <= first) return gone;
-  log.ranges = cutBelow(log.ranges, log.first);
+  log.changeRanges((ranges) => cutBelow(ranges, log.first));
   return [...gone, { from: first, through: log.first - 1 }];
 }

@@ -18,6 +18,14 @@ export function getThreadFields(message: Message): ThreadFields {
   return pickThreadFields(content === undefined ? message : (content.message ?? content.sealed));
 }
 
+/** Whether the main timeline hides this reply. It shows a reply whose root precedes the first readable row. */
+export function isHiddenReply(
+  { threadRoot = 0, threadBroadcast }: ThreadFields,
+  first: number,
+): boolean {
+  return !threadBroadcast && threadRoot >= first;
+}
+
 /** Ignores an update that is older than the root's summary. */
 export function withSummary(
   root: Message,

@@ -738,6 +738,8 @@ export interface SyncConversationAnswer {
   readonly receipts?: readonly Receipt[];
   readonly cursor?: Cursor;
   readonly nextPageToken?: string;
+  /** Set if `messages` omits thread replies. */
+  readonly oldestOmittedRoot?: Sequence;
 }
 
 export interface ListMessagesAnswer {
@@ -748,4 +750,9 @@ export interface ListMessagesAnswer {
   readonly samples?: readonly { readonly sequence: Sequence; readonly timeMs: number }[];
   /** True if the page has fewer messages than requested because of the size limit. More messages follow. */
   readonly cut?: boolean;
+  /** The range that the page covers, if the request set `omitThreadReplies`. */
+  readonly coveredFrom?: Sequence;
+  readonly coveredThrough?: Sequence;
+  /** Set if the page omits thread replies. */
+  readonly oldestOmittedRoot?: Sequence;
 }

@@ -420,6 +420,8 @@ type ListMessagesRequestInput = {
   readonly limit?: number | undefined;
   readonly samples?: number | undefined;
   readonly sequence?: number | undefined;
+  readonly omitThreadReplies?: boolean | undefined;
+  readonly notBefore?: number | undefined;
 };
 
 type ListRowsRequestInput = {
@@ -616,6 +618,8 @@ type SyncConversationRequestInput = {
   readonly cursor?: CursorInput | undefined;
   readonly limit?: number | undefined;
   readonly pageToken?: string | undefined;
+  readonly omitMembers?: boolean | undefined;
+  readonly omitThreadReplies?: boolean | undefined;
 };
 
 type GetAccountSummaryRequestInput = {
@@ -1606,6 +1610,9 @@ export type ListMessagesResponse = {
   readonly head?: number;
   readonly samples: readonly Sample[];
   readonly cut?: boolean;
+  readonly coveredFrom?: number;
+  readonly coveredThrough?: number;
+  readonly oldestOmittedRoot?: number;
 };
 
 export type ListRowsResponse = {
@@ -1771,6 +1778,7 @@ export type SyncConversationResponse = {
   readonly cursor?: Cursor;
   readonly nextPageToken?: string;
   readonly counts: readonly ReceiptCounts[];
+  readonly oldestOmittedRoot?: number;
 };
 
 export type AccountSummary = {

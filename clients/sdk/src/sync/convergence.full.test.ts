@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
+import { getThreadFields } from '../log/thread-summary.ts';
 import type { Body, ServerFrame } from '../protocol/contract.ts';
 import {
   FakeEncryption,
@@ -48,6 +49,7 @@ type Step =
       readonly is: 'edit' | 'delete' | 'react' | 'my-edit' | 'my-react' | 'older' | 'jump';
       readonly at: number;
     }
+  | { readonly is: 'replies'; readonly count: number }
   | { readonly is: 'wait'; readonly ms: number }
   | { readonly is: 'fault'; readonly kind: 'lost-commit' | 'double' | 'gap' | 'none' };
 
@@ -87,6 +89,13 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     ),
   },
   {
+    weight: 1,
+    arbitrary: fc.record({
+      is: fc.constant('replies' as const),
+      count: fc.constantFrom(1, 3, 260),
+    }),
+  },
+  {
     weight: 4,
     arbitrary: fc.record({ is: fc.constant('wait' as const), ms: fc.constantFrom(0, 5, 40, 400) }),
   },
@@ -117,6 +126,8 @@ class Simulation {
   readonly conversation = this.fixture.server.direct(ANA, BO);
   readonly sent: string[] = [];
   phone!: TestDevice;
+  /** Most timelines then hide replies, and share the cache with those that show them. */
+  hasThreads = false;
   #open: Timeline[] = [];
   #late: (() => void)[] = [];
   #isLate = false;
@@ -149,6 +160,16 @@ class Simulation {
       BO,
       isBare ? body : encryptBody(body, this.conversation.mlsCommit),
     );
+  }
+
+  /** Replies to the oldest message. */
+  reply(count: number): void {
+    if (!this.hasThreads || this.conversation.messages.get(1)?.deleted) return;
+    if (this.conversation.head === 0) this.theirs({ message: textContent('root') });
+    for (let i = 0; i < count; i++)
+      this.theirs({
+        message: { ...textContent(`reply ${this.conversation.head}`), threadRoot: 1 },
+      });
   }
 
   async start(): Promise<void> {
@@ -205,6 +226,7 @@ class Simulation {
   async do(each: Step): Promise<void> {
     const { server } = this.fixture;
     const chat = this.phone.client.direct(BO);
+    const options = { hideThreadReplies: this.hasThreads };
     const target = 'at' in each ? this.#message(each.at) : undefined;
     switch (each.is) {
       case 'send': {
@@ -218,6 +240,8 @@ class Simulation {
       case 'theirs':
         this.theirs({ message: textContent(`theirs ${this.conversation.head}`) });
         return;
+      case 'replies':
+        return this.reply(each.count);
       case 'edit':
         // When the server cannot read messages, it is up to the devices to enforce that users only edit their own
         // messages.
@@ -256,7 +280,7 @@ class Simulation {
       case 'my-react':
         return this.#mine(each.is, each.at);
       case 'older': {
-        const timeline = chat.timeline();
+        const timeline = chat.timeline('latest', options);
         await this.phone.host.advance(0);
         timeline.more('older').catch(() => undefined);
         return;
@@ -267,7 +291,7 @@ class Simulation {
         oldest?.close();
         // Jump to an arbitrary position. Fetching the messages there may evict messages that were fetched earlier.
         const sequence = 1 + ((each.at * 97) % this.conversation.head);
-        this.#open.push(chat.timeline({ sequence }));
+        this.#open.push(chat.timeline({ sequence }, options));
         await this.phone.host.advance(5);
         return;
       }
@@ -290,7 +314,7 @@ class Simulation {
         await this.start();
         return;
       case 'open':
-        chat.timeline();
+        chat.timeline('latest', options);
         return;
       case 'read':
         chat.markRead(this.conversation.head);
@@ -330,10 +354,8 @@ class Simulation {
     await this.phone.host.advance(10_000);
   }
 
-  async check(): Promise<void> {
-    const { client } = this.phone;
-    const chat = client.direct(BO);
-    const timeline = chat.timeline();
+  async #checkTimeline(hideThreadReplies: boolean): Promise<void> {
+    const timeline = this.phone.client.direct(BO).timeline('latest', { hideThreadReplies });
     await this.phone.host.advance(5_000);
     assert.equal(getTexts(timeline).at(-1), 'the last word');
     // Loading more than 200 messages would push the newest ones out of the window.
@@ -343,7 +365,8 @@ class Simulation {
     const { open } = this;
     const expected = open
       .getPage(1, open.head)
-      .filter(({ content }) => content?.secured === undefined);
+      .filter(({ content }) => content?.secured === undefined)
+      .filter((each) => !hideThreadReplies || !getThreadFields(each).threadRoot);
     const rows = messages(timeline);
     const [first = 0, last = 0] = [rows[0]?.sequence, rows.at(-1)?.sequence];
     const held = expected.filter((m) => first <= m.sequence && m.sequence <= last);
@@ -356,7 +379,13 @@ class Simulation {
       rows.map((row) => row.reactions.map((r) => `${r.emoji}${r.count}`).sort()),
       held.map((m) => (m.reactions ?? []).map((r) => `${r.emoji}${r.count}`).sort()),
     );
-    const bodies = open.rows
+  }
+
+  async check(): Promise<void> {
+    if (this.hasThreads) await this.#checkTimeline(true);
+    await this.#checkTimeline(false);
+    const chat = this.phone.client.direct(BO);
+    const bodies = this.open.rows
       .filter((row) => row.senderUserId === ANA && row.body?.message !== undefined)
       .map((row) => row.body?.message?.text?.body);
     assert.deepEqual(bodies, this.sent, 'each own message once, in the order of writing');
@@ -431,13 +460,18 @@ describe('convergence', () => {
           pageMessagesMax: fc.constantFrom(Number.POSITIVE_INFINITY, 9),
           ahead: fc.constantFrom<Reordering>('none', 'replies', 'pushes'),
           isSealed: fc.boolean(),
+          hasThreads: fc.boolean(),
         }),
-        async (steps, past, cacheBytesMax, { pageMessagesMax, ahead, isSealed }) => {
+        async (steps, past, cacheBytesMax, { pageMessagesMax, ahead, isSealed, hasThreads }) => {
           const run = new Simulation(cacheBytesMax, ahead, isSealed);
           run.fixture.server.pageMessagesMax = pageMessagesMax;
+          run.hasThreads = hasThreads && !isSealed;
           // With a small cache, write enough messages to fill many more pages than the cache can hold.
           const count = cacheBytesMax === undefined ? past : past * 8;
-          for (let i = 0; i < count; i++) run.theirs({ message: textContent(`past ${i}`) });
+          for (let i = 0; i < count; i++) {
+            run.theirs({ message: textContent(`past ${i}`) });
+            if (i % 5 === 0) run.reply(2);
+          }
           run.fixture.server.postMessage(run.fixture.server.direct(ANA, CY), CY, 'another talk');
           await run.start();
           await run.phone.host.advance(200);

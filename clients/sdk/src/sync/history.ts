@@ -9,7 +9,7 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import type { ServerCalls } from '../protocol/server-calls.ts';
+import { callWithOptionalFields, type OptionalFieldsClient } from '../protocol/optional-fields.ts';
 import { getCoveredRange, isAtEdge, type PageRequest } from './page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { pickNewer } from '../log/message-merge.ts';
@@ -24,7 +24,7 @@ const PAGE_TRIES = 3;
 const COMPARED_PAGE_ROWS = 200;
 
 export interface HistoryHooks {
-  readonly client: Pick<ServerCalls, 'call'> & { readonly expiry: ExpiryScheduler };
+  readonly client: OptionalFieldsClient & { readonly expiry: ExpiryScheduler };
   sync(): Sync;
   entry(key: Key): OutboxEntry | undefined;
   /** Called for each fetched row that might have been sent by this user. */
@@ -90,12 +90,16 @@ export class History {
 
   /** Fetches a page from the server. On return, the page has been stored and added to every open timeline. */
   async readPage(id: ConversationId, request: PageRequest): Promise<ListMessagesAnswer> {
+    const { omitThreadReplies, notBefore, ...position } = request;
+    const omits = omitThreadReplies && this.#hooks.sync().machine.logs.get(id)?.mayOmitReplies;
     for (let tries = 0; tries < PAGE_TRIES; tries++) {
       const { pushCount } = this;
-      const answer = await this.#hooks.client.call('Messages.List', {
-        conversationId: id,
-        ...request,
-      });
+      const answer = await callWithOptionalFields(
+        this.#hooks.client,
+        'Messages.List',
+        { conversationId: id, ...position },
+        omits ? { omitThreadReplies, ...(notBefore && { notBefore }) } : {},
+      );
       const covers = getCoveredRange(request, answer);
       const isTaken = await new Promise<boolean>((done) =>
         this.push({ is: 'page', conversationId: id, answer, covers, pushCount, done }),

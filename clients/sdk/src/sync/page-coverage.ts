@@ -12,6 +12,10 @@ export interface PageRequest {
   readonly atTimeMs?: number;
   readonly sequence?: Sequence;
   readonly limit?: number;
+  /** The page may then omit the replies that the main timeline hides. */
+  readonly omitThreadReplies?: boolean;
+  /** A page without replies may then omit earlier messages, because they are cached. */
+  readonly notBefore?: Sequence;
 }
 
 const LIMIT_DEFAULT = 50;
@@ -20,6 +24,7 @@ export function getCoveredRange(
   request: PageRequest,
   answer: ListMessagesAnswer,
 ): { readonly from?: Sequence; readonly through?: Sequence } {
+  if (answer.coveredFrom) return { from: answer.coveredFrom, through: answer.coveredThrough ?? 0 };
   const isShort = isAtEdge(request, answer);
   if (request.sequence !== undefined) return { from: request.sequence, through: request.sequence };
   if (request.before !== undefined) {

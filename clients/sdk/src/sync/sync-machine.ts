@@ -353,7 +353,9 @@ export class SyncMachine {
     // A row may already be cached, either from a fetched page or, if this user sent it, from the send response.
     const mayBeHeld = rows.filter(
       ({ body, sequence }) =>
-        body === undefined || sequence <= log.head || findSpan(log.ranges, sequence) !== undefined,
+        body === undefined ||
+        sequence <= log.head ||
+        findSpan(log.mainRanges, sequence) !== undefined,
     );
     return [...mayBeHeld.map((row) => row.sequence), ...log.getTargets(rows, own)];
   }

@@ -32,7 +32,7 @@ import {
   type SyncOutcome,
   type SyncPorts,
 } from './sync-machine.ts';
-import type { CallServer } from '../protocol/server-calls.ts';
+import { callWithOptionalFields, type OptionalFieldsClient } from '../protocol/optional-fields.ts';
 
 /** The maximum number of events per transaction. */
 const BATCH_MAX = 64;
@@ -52,6 +52,11 @@ const GRACE_MS = 150;
 /** After the server is restored from a backup, the maximum number of this user's messages to check per conversation. */
 const OWN_KEPT_MAX = 200;
 const LATE_MS = 5_000;
+/**
+ * A sync that is further behind omits thread replies, because it would return only the last few. A shorter one includes
+ * them, so that they notify the user.
+ */
+const REPLIES_BEHIND_MAX = 200;
 
 export interface BatchDecryptor {
   /**
@@ -73,8 +78,7 @@ export interface RemovedMessages extends Span {
 }
 
 export interface SyncHooks {
-  readonly client: {
-    readonly call: CallServer;
+  readonly client: OptionalFieldsClient & {
     isReady(): boolean;
     readonly sealed: BatchDecryptor | undefined;
     readonly expiry: ExpiryScheduler;
@@ -94,11 +98,19 @@ export interface SyncHooks {
   getDelegate?(): SyncDelegate | undefined;
 }
 
+/** The encrypted conversations in a complete list, and the token that lists the changes since. */
+export interface EncryptedList {
+  readonly ids: readonly ConversationId[];
+  readonly since: string;
+}
+
 /** Applies the events of a client that does not own the cache. */
 export type SyncDelegate = Pick<Sync, 'push' | 'waitForQueue'>;
 
 export class Sync {
   readonly machine: SyncMachine;
+  /** Undefined until this instance has fetched a complete list. */
+  encryptedList: EncryptedList | undefined;
   readonly #store: ResilientStore;
   readonly #host: HostPort;
   readonly #hooks: SyncHooks;
@@ -121,6 +133,7 @@ export class Sync {
   /** Conversations with a delayed sync, each with its cancel function. */
   readonly #delayed = new Map<ConversationId, () => void>();
   #isListing = false;
+  #listing: Promise<void> | undefined;
   #relistMs = SYNC_RETRY_MS;
   #cancelRelist: (() => void) | undefined;
   #isCaughtUp = false;
@@ -175,6 +188,13 @@ export class Sync {
     return this.#isListing || this.machine.isListOwed;
   }
 
+  /** Resolves once the list in flight, if any, has been stored or has failed. */
+  async waitForList(): Promise<void> {
+    if (!this.isListing) return;
+    await this.settled();
+    await this.#listing;
+  }
+
   lost(): void {
     this.#generation += 1;
     this.#isCaughtUp = false;
@@ -215,7 +235,7 @@ export class Sync {
 
   /** Called when storage has failed and the cache is empty. */
   onStorageLost(): void {
-    for (const log of this.machine.logs.values()) log.ranges = [];
+    for (const log of this.machine.logs.values()) log.changeRanges(() => []);
     this.#pages.clear();
   }
 
@@ -413,7 +433,7 @@ export class Sync {
 
   #scheduleWork(outcome: SyncOutcome): void {
     if (outcome.isCaughtUp) this.#isCaughtUp = true;
-    if (outcome.needsList) this.#fetchList().catch(() => undefined);
+    if (outcome.needsList) this.#startList();
     for (const id of outcome.resources) this.#refresh(id);
     // These were missing from the full list. Only the server knows whether this user is still a member.
     for (const id of outcome.absent) this.#refresh(id);
@@ -497,15 +517,25 @@ export class Sync {
     if (log === undefined) return;
     const requested = log.cursor;
     const cursor = { epoch: log.epoch, sequence: requested };
+    const omits = log.mayOmitReplies && log.head - requested > REPLIES_BEHIND_MAX;
     let first: SyncConversationAnswer | undefined;
     await readPages(async (pageToken) => {
       const { pushCount } = this.machine;
-      const answer = await this.#hooks.client.call('Sync.SyncConversation', {
+      const request = {
         conversationId,
         limit: 50,
         ...(requested > 0 ? { cursor } : {}),
         ...(pageToken === '' ? {} : { pageToken }),
-      });
+      };
+      const answer = await callWithOptionalFields(
+        this.#hooks.client,
+        'Sync.SyncConversation',
+        request,
+        {
+          omitMembers: true,
+          ...(omits && { omitThreadReplies: true }),
+        },
+      );
       first ??= answer;
       this.push({
         is: 'synced',
@@ -543,9 +573,12 @@ export class Sync {
     return getRetryDelay(error);
   }
 
+  #startList(): void {
+    if (!this.#isListing) this.#listing = this.#fetchList().catch(() => undefined);
+  }
+
   /** Fetches the full list. This happens initially, and when the token is too old to determine what changed. */
   async #fetchList(): Promise<void> {
-    if (this.#isListing) return;
     this.#isListing = true;
     this.#cancelRelist?.();
     const generation = this.#generation;
@@ -579,12 +612,11 @@ export class Sync {
   }
 
   #relistAfter(ms: number): void {
-    this.#cancelRelist = this.#setTimer(ms, () => {
-      this.#fetchList().catch(() => undefined);
-    });
+    this.#cancelRelist = this.#setTimer(ms, () => this.#startList());
   }
 
   async #fetchListOnce(generation: number, round: number): Promise<void> {
+    const ids: ConversationId[] = [];
     await readPages(async (pageToken) => {
       // The next connection will start its own list fetch.
       if (generation !== this.#generation) return '';
@@ -594,6 +626,9 @@ export class Sync {
         ...(pageToken === '' ? { pageSize: 30 } : { pageSize: 200, pageToken }),
         allowPartial: true,
       });
+      for (const each of answer.conversations)
+        if (each.encryption === 'mls') ids.push(each.conversationId);
+      if (answer.syncToken) this.encryptedList = { ids, since: answer.syncToken };
       this.push({ is: 'listed', answer, round, pushCount });
       await this.#waitForStorage();
       return answer.nextPageToken ?? '';
@@ -639,12 +674,14 @@ function getRetryDelay(error: unknown): number {
   return Math.max(SYNC_RETRY_MS, getRetryAfterMs(error));
 }
 
-/** The first page of a sync reports where the sync ends and which rows it skips. Both values are applied after the last page. */
+/** The first page of a sync reports where the sync ends and which rows it skips. These values are applied after the last page. */
 function getSyncBounds({
   cursor,
   hole,
-}: SyncConversationAnswer): Pick<SyncConversationAnswer, 'cursor' | 'hole'> {
+  oldestOmittedRoot = 0,
+}: SyncConversationAnswer): SyncConversationAnswer {
   return {
+    oldestOmittedRoot,
     ...(cursor === undefined ? {} : { cursor }),
     ...(hole === undefined ? {} : { hole }),
   };

@@ -104,7 +104,14 @@ type FollowerStore = Unlisted<
 type FollowerSync = Unlisted<
   Sync,
   LeaderProxy['sync'],
-  'getUnwritten' | 'lost' | 'stop' | 'syncNow' | 'onStorageLost' | 'syncOne' | 'settled'
+  | 'getUnwritten'
+  | 'lost'
+  | 'stop'
+  | 'syncNow'
+  | 'onStorageLost'
+  | 'syncOne'
+  | 'settled'
+  | 'waitForList'
 >;
 
 /** A follower's outbox is never loaded or connected. Its getters read the mirror. */

@@ -254,9 +254,9 @@ export class Follower implements LeaderProxy, Record<UnlistedMethods, unknown> {
       if (log === undefined) return next;
       // The existing log is kept, because its receipt counts are not part of the record.
       if (log.epoch !== next.epoch) log.receipts.reset();
-      const { resource, epoch, cursor, head, first, ranges, unread } = next;
+      const { resource, epoch, cursor, head, first, ranges, main, unread } = next;
       log.receipts.advance(next.receipts.watermarks.delivered, next.receipts.watermarks.read);
-      return Object.assign(log, { resource, epoch, cursor, head, first, ranges, unread });
+      return Object.assign(log, { resource, epoch, cursor, head, first, ranges, main, unread });
     });
     this.#internals.loadLogs(logs);
   }

@@ -11,5 +11,5 @@ export function isInLog(settled: SettledRef, log: ConversationLog | undefined): 
   if (log === undefined) return true;
   const isPassed = log.cursor >= settled.sequence;
   if (settled.entry.action.is !== 'message') return isPassed;
-  return (settled.isCached && isPassed) || findSpan(log.ranges, settled.sequence) !== undefined;
+  return (settled.isCached && isPassed) || findSpan(log.mainRanges, settled.sequence) !== undefined;
 }

@@ -4,6 +4,31 @@ import { decodeId } from '../protocol/ids.ts';
 import { ANA, BO, CY, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('conversation views', () => {
+  it('reloads the members after a disconnect during which one joined', async () => {
+    const fixture = new ClientFixture();
+    const { server } = fixture;
+    const group = server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    const ana = await fixture.startDevice(ANA);
+    const conversation = ana.client.conversation(group.id);
+    conversation.timeline();
+    conversation.members.subscribe(() => undefined);
+    await fixture.advance(300);
+    server.isUp = false;
+    server.cut();
+    group.members.set(CY, {
+      role: 'member',
+      joinSequence: 2,
+      read: 0,
+      delivered: 0,
+      historyFrom: 1,
+    });
+    for (let i = 0; i < 300; i++) server.postMessage(group, BO, 'missed');
+    server.isUp = true;
+    ana.host.emitSignal('online');
+    await fixture.advance(2_000);
+    assert.equal(conversation.members.get().items.length, 3);
+  });
+
   it('load the peer’s display name for a DM automatically', async () => {
     const fixture = new ClientFixture();
     fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');

@@ -372,6 +372,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
         this.onTyping(message.senderUserId, false);
     }
     this.onReceipts();
+    this.members.onCount(this.#getLog()?.resource.memberCount);
     this.info.invalidate();
     // A change without messages, such as a join, can also reveal history that a timeline must load.
     for (const timeline of this.#timelines) timeline.take(messages ?? new Map());

@@ -18,6 +18,7 @@ export class LiveMembers implements Members {
   /** True if the members have never been fetched, or could not be refetched after a change. */
   #isStale = true;
   #loading: Promise<void> | undefined;
+  #memberCount: number | undefined;
 
   constructor(context: ViewContext, id: ConversationId, watch: Watch) {
     this.#context = context;
@@ -63,6 +64,14 @@ export class LiveMembers implements Members {
   /** Called when a row or the conversation resource indicates a membership change. */
   changed(): void {
     if (this.#isUsed) this.#reload().catch(() => undefined);
+  }
+
+  /** After a long disconnect, sync skips rows, so the count may be the only sign of a change. */
+  onCount(count: number | undefined): void {
+    if (count === this.#memberCount || this.#loading) return;
+    this.#memberCount = count;
+    if (this.#listed.complete && this.#isLoaded && count !== this.#listed.items.length)
+      this.changed();
   }
 
   erase(): void {

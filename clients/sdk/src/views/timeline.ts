@@ -5,17 +5,18 @@
 import type { Place, TimelineOptions, TimelineState } from '../conversation-interface.ts';
 import type { ListMessagesAnswer, Message, Sequence } from '../protocol/contract.ts';
 import type { AttachedTimeline, ViewContext } from './view-context.ts';
-import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
+import { getCoveredRange, type PageRequest } from '../sync/page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { SYSTEM_USER_ID } from '../protocol/ids.ts';
 import { isControl, isCountable, pickNewer } from '../log/message-merge.ts';
+import type { ConversationLog } from '../log/conversation-log.ts';
 import { hasDisappeared } from '../log/expiry.ts';
-import { findWindowHoles, type Span, findSpan } from '../log/ranges.ts';
+import { findWindowHoles, type Ranges, type Span, findSpan } from '../log/ranges.ts';
 import type { Reason } from '../../../../core/portable/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { getRowKey, RowBuilder, type RowsInput } from './timeline-rows.ts';
 import { unreadCount } from '../log/unread.ts';
-import { getThreadFields } from '../log/thread-summary.ts';
+import { getThreadFields, isHiddenReply } from '../log/thread-summary.ts';
 import type { ThreadFields } from '../protocol/thread-contract.ts';
 
 export const ROWS_MAX = 200;
@@ -60,6 +61,8 @@ export class WindowTimeline implements AttachedTimeline {
   #belowCount = 0;
   /** Incremented for each hidden message, so that paging can detect a page of hidden messages. */
   #hiddenCount = 0;
+  /** Whether the latest fetched page contained hidden messages. */
+  #wasPageSparse = false;
   #lastExpired: Sequence = 0;
   #loading: Loading | undefined;
   #failure: Reason | undefined;
@@ -234,14 +237,24 @@ export class WindowTimeline implements AttachedTimeline {
     if ('sequence' in place) return this.#loadAround(place.sequence, jump);
     if ('key' in place) return this.#loadAtKey(place.key, jump);
     const atTimeMs = place.at.getTime();
-    const { messages } = await this.#context.history.readPage(this.#owner.id, { atTimeMs });
+    const { messages, coveredFrom } = await this.#context.history.readPage(this.#owner.id, {
+      atTimeMs,
+      omitThreadReplies: this.#hidesReplies,
+    });
     const found = messages?.findLast(({ timeMs = 0 }) => timeMs <= atTimeMs) ?? messages?.[0];
-    return found === undefined ? this.#loadLatest(jump) : this.#loadAround(found.sequence, jump);
+    // The page is empty if only thread replies surround that time.
+    const sequence = found?.sequence ?? coveredFrom;
+    return sequence ? this.#loadAround(sequence, jump) : this.#loadLatest(jump);
   }
 
   async #loadLatest(jump: number): Promise<void> {
     const log = this.#context.getLog(this.#owner.id);
-    const range = { from: log?.first ?? 1, through: Number.MAX_SAFE_INTEGER };
+    // Messages that were fetched without their replies would be scattered across a hole.
+    const wholeFrom =
+      log?.main && !this.#hidesReplies && this.#context.isReady()
+        ? (findSpan(log.ranges, log.cursor)?.from ?? log.cursor + 1)
+        : undefined;
+    const range = { from: wholeFrom ?? log?.first ?? 1, through: Number.MAX_SAFE_INTEGER };
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       ...range,
       limit: PAGE_ROWS,
@@ -253,7 +266,7 @@ export class WindowTimeline implements AttachedTimeline {
     this.#belowCount = 0;
     const oldest = messages[0]?.sequence;
     const isFull = messages.length >= PAGE_ROWS && oldest !== undefined;
-    const spanFrom = log?.ranges[0]?.from ?? (log?.cursor ?? 0) + 1;
+    const spanFrom = wholeFrom ?? (log && this.#getRanges(log)[0]?.from) ?? (log?.cursor ?? 0) + 1;
     this.#replace(messages, isFull ? oldest : Math.min(spanFrom, oldest ?? spanFrom));
     this.#context.syncNow(this.#owner.id);
   }
@@ -261,12 +274,12 @@ export class WindowTimeline implements AttachedTimeline {
   async #loadAround(sequence: Sequence, jump: number): Promise<void> {
     const id = this.#owner.id;
     const log = this.#context.getLog(id);
-    const cached = log && findSpan(log.ranges, sequence);
+    const cached = log && findSpan(this.#getRanges(log), sequence);
     // A message that was fetched for a quote or a thread is cached without its neighbors.
     const isAlone = cached?.from === cached?.through && this.#context.isReady();
     if (log !== undefined && (cached === undefined || isAlone) && sequence <= log.head)
       await this.#fetchPage({ around: sequence, limit: PAGE_ROWS });
-    const span = log === undefined ? undefined : findSpan(log.ranges, sequence);
+    const span = log === undefined ? undefined : findSpan(this.#getRanges(log), sequence);
     if (log === undefined || span === undefined) return this.#loadLatest(jump);
     const half = PAGE_ROWS / 2;
     const earlier = await this.#context.history.readMessages(id, {
@@ -311,7 +324,7 @@ export class WindowTimeline implements AttachedTimeline {
   async #loadVisible(edge: 'older' | 'newer'): Promise<void> {
     const jump = this.#jumpId;
     const { size } = this.#messages;
-    for (let limit = PAGE_ROWS; jump === this.#jumpId; limit = ROWS_MAX) {
+    for (let limit = PAGE_ROWS; jump === this.#jumpId;) {
       const [hiddenCount, width] = [this.#hiddenCount, this.#through - this.#from];
       await (edge === 'older' ? this.#loadOlder(limit) : this.#loadNewer(limit));
       const outermost = this.#collapse().at(edge === 'older' ? 0 : -1)?.content?.sealed;
@@ -326,6 +339,7 @@ export class WindowTimeline implements AttachedTimeline {
           ? added < PAGE_ROWS
           : this.#hiddenCount > hiddenCount && added === 0;
       if (!hasSkipped || this.#through - this.#from <= width) return;
+      if (outermost || this.#wasPageSparse) limit = ROWS_MAX;
     }
   }
 
@@ -360,7 +374,7 @@ export class WindowTimeline implements AttachedTimeline {
     const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || this.#from <= log.first) return;
     const isSame = this.#createTopGuard();
-    const span = findSpan(log.ranges, this.#from - 1);
+    const span = findSpan(this.#getRanges(log), this.#from - 1);
     if (span === undefined) return this.#fillTop(limit);
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       from: span.from,
@@ -384,9 +398,8 @@ export class WindowTimeline implements AttachedTimeline {
     const log = this.#context.getLog(this.#owner.id);
     if (!isSame() || log === undefined) return;
     for (const message of answer.messages ?? []) this.#put(message);
-    const isStart = isAtEdge(request, answer);
-    const oldest = answer.messages?.[0]?.sequence;
-    this.#from = Math.min(before, isStart ? log.first : (oldest ?? log.first));
+    const { from = answer.messages?.[0]?.sequence ?? 0 } = getCoveredRange(request, answer);
+    this.#from = Math.min(before, Math.max(from, log.first));
     const isStillSame = this.#createTopGuard();
     // A message that was stored in the meantime is newer than the response.
     const stored = await this.#context.history.readMessages(this.#owner.id, {
@@ -414,9 +427,9 @@ export class WindowTimeline implements AttachedTimeline {
     if (log === undefined || this.#isAtEnd) return;
     const jump = this.#jumpId;
     const next = this.#through + 1;
-    if (findSpan(log.ranges, next) === undefined && next <= log.cursor)
+    if (findSpan(this.#getRanges(log), next) === undefined && next <= log.cursor)
       await this.#fetchPage({ after: this.#through, limit });
-    const span = findSpan(log.ranges, next);
+    const span = findSpan(this.#getRanges(log), next);
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       from: next,
       through: span?.through ?? log.head,
@@ -456,12 +469,17 @@ export class WindowTimeline implements AttachedTimeline {
 
   async #fetchPage(request: PageRequest): Promise<ListMessagesAnswer> {
     if (!this.#context.isReady()) throw new ClientError('BACKEND_UNAVAILABLE', 'not connected');
-    const answer = await this.#context.history.readPage(this.#owner.id, request);
+    const answer = await this.#context.history.readPage(this.#owner.id, {
+      ...request,
+      omitThreadReplies: this.#hidesReplies,
+    });
+    if (answer.oldestOmittedRoot) this.#hiddenCount += 1;
     // A page that was truncated because of its size, or that has hidden messages, counts as a fraction of a page.
     const { messages = [], cut } = answer;
     const shown = messages.filter((each) => !this.#isHidden(each)).length;
     const part = shown / PAGE_ROWS;
-    if (cut === true || shown < messages.length)
+    this.#wasPageSparse = shown < messages.length;
+    if (cut === true || this.#wasPageSparse)
       this.#fillCount = Math.max(0, this.#fillCount - 1 + part);
     return answer;
   }
@@ -488,7 +506,9 @@ export class WindowTimeline implements AttachedTimeline {
     const jump = this.#jumpId;
     const fetched = isTop
       ? this.#loadVisible('older')
-      : this.#fetchPage({ before: hole.through + 1, limit: PAGE_ROWS }).then(() => undefined);
+      : this.#fetchPage({ before: hole.through + 1, notBefore: hole.from, limit: PAGE_ROWS }).then(
+          () => undefined,
+        );
     fetched
       .then(() => {
         if (jump === this.#jumpId) this.#failure = undefined;
@@ -509,7 +529,12 @@ export class WindowTimeline implements AttachedTimeline {
     const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || !log.isOnServer) return [];
     const through = this.#isAtEnd ? log.cursor : this.#through;
-    return findWindowHoles(log, { from: this.#from, through });
+    const cached = { ranges: this.#getRanges(log), first: log.first };
+    return findWindowHoles(cached, { from: this.#from, through });
+  }
+
+  #getRanges(log: ConversationLog): Ranges {
+    return this.#hidesReplies ? log.mainRanges : log.ranges;
   }
 
   #replace(messages: readonly Message[], from: Sequence): void {
@@ -542,11 +567,9 @@ export class WindowTimeline implements AttachedTimeline {
     return this.#isHiddenReply(getThreadFields(message));
   }
 
-  #isHiddenReply({ threadRoot = 0, threadBroadcast }: ThreadFields): boolean {
+  #isHiddenReply(fields: ThreadFields): boolean {
     return (
-      this.#hidesReplies &&
-      !threadBroadcast &&
-      threadRoot >= (this.#context.getLog(this.#owner.id)?.first ?? 1)
+      this.#hidesReplies && isHiddenReply(fields, this.#context.getLog(this.#owner.id)?.first ?? 1)
     );
   }
 

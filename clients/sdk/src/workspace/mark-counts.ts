@@ -74,9 +74,11 @@ export class MarkCounts {
     if (log === undefined) return undefined;
     const from = Math.max(mark.from, log.first);
     const through = Math.min(mark.through, from + ROWS_MAX - 1);
-    const getCachedEnd = (): number => findSpan(log.ranges, from)?.through ?? from - 1;
+    const getCachedEnd = (): number =>
+      findSpan(threadRoot ? log.ranges : log.mainRanges, from)?.through ?? from - 1;
     for (let after = getCachedEnd(); after < through; after = getCachedEnd()) {
-      await engine.history.readPage(id, { after, limit: Math.min(PAGE_ROWS, through - after) });
+      const limit = Math.min(PAGE_ROWS, through - after);
+      await engine.history.readPage(id, { after, limit, omitThreadReplies: !threadRoot });
       if (getCachedEnd() <= after) return undefined;
     }
     const rows = await engine.history.readMessages(id, {

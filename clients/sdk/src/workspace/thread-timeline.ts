@@ -333,10 +333,14 @@ export class ThreadTimeline implements AttachedTimeline {
       getQuote: (sequence) => (sequence === root ? undefined : input.getQuote(sequence)),
     });
     const previous = this.#state.get().rows;
-    const { lastSequence = root, unreadCount = 0 } = this.#messages.get(root)?.thread ?? {};
+    const {
+      lastSequence = root,
+      unreadCount = 0,
+      replyCount = 0,
+    } = this.#messages.get(root)?.thread ?? {};
     const atEnd = this.#span.through === END;
     // Cached replies need no error while offline, because the load is repeated on the next connection.
-    const isWhole = atEnd && messages[0]?.sequence === root;
+    const isWhole = atEnd && messages[0]?.sequence === root && messages.length > replyCount;
     const failure = isWhole && !this.#conversation.context.isReady() ? undefined : this.#failure;
     const isLoaded = atEnd && this.#span.from <= root && !this.#loading && !failure;
     return {

@@ -9,7 +9,7 @@ import type { LiveConversation } from '../views/conversation.ts';
 const PAGE_ROWS = 50;
 
 /**
- * Returns the unread messages of the main timeline, oldest first, from the 50 rows after the read marker or unread mark.
+ * Returns the unread messages of the main timeline, oldest first, from the 50 messages after the read marker or unread mark.
  * Fetches the rows unless they are cached or the client is offline. Marks nothing as read.
  */
 export async function readUnreadMessages(conversation: Conversation): Promise<readonly Message[]> {
@@ -19,9 +19,13 @@ export async function readUnreadMessages(conversation: Conversation): Promise<re
   const range = { from, through: head, limit: PAGE_ROWS, isNewest: false };
   let rows = await context.history.readMessages(id, range);
   const needed = rows.length < PAGE_ROWS ? head : (rows.at(-1)?.sequence ?? head);
-  const cachedThrough = findSpan(context.getLog(id)?.ranges ?? [], from)?.through ?? from - 1;
+  const cachedThrough = findSpan(context.getLog(id)?.mainRanges ?? [], from)?.through ?? from - 1;
   if (cachedThrough < needed && context.isReady()) {
-    await context.history.readPage(id, { after: from - 1, limit: PAGE_ROWS });
+    await context.history.readPage(id, {
+      after: from - 1,
+      limit: PAGE_ROWS,
+      omitThreadReplies: true,
+    });
     rows = await context.history.readMessages(id, range);
   }
   return rows.filter(
