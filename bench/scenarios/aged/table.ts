@@ -2,15 +2,19 @@
 import type { AgedReport } from './aged.ts';
 import type { Cost } from './meter.ts';
 
-/** An answer grows if the large workspace returns this many times the bytes. */
-const GROWTH = 1.5;
+/** The large workspace must exceed both for an answer to grow. Page tokens alone stay below `bytes`. */
+const GROWTH = { factor: 1.5, bytes: 5000 };
 
 export function formatTable(report: AgedReport & { readonly against?: AgedReport }): string {
   const { usual = {}, large = {}, against } = report;
   const rows = Object.keys({ ...usual, ...large }).map((name) => {
     const [small, big] = [usual[name], large[name]];
     const ratio = getFigure(big) / getFigure(small);
-    const grows = small && big && big.p99Ms === undefined && big.bytes > small.bytes * GROWTH;
+    const grows =
+      small &&
+      big &&
+      big.p99Ms === undefined &&
+      big.bytes > Math.max(small.bytes * GROWTH.factor, GROWTH.bytes);
     const cells = [
       name,
       formatCost(small),
