@@ -10,7 +10,7 @@ import { measureDiskBytes } from '../../../tests/harness/machine.ts';
 import { Histogram } from '../../load/histogram.ts';
 import { importSdk, type Clients } from './clients.ts';
 import type { Dataset } from './dataset.ts';
-import { HISTORY_MS, PRIVATE_CHANNEL, WORDS, type Role } from './history.ts';
+import { HISTORY_MS, WORDS, type Role } from './history.ts';
 
 export type Workspace = Clients & Dataset & { readonly startedMs: number };
 
@@ -109,7 +109,7 @@ export async function measureDelivery(w: Workspace, isSearching: boolean): Promi
 }
 
 /** Requests pages until it has 50 groups or there are no more, as the console does. */
-export async function listGroups(w: Workspace, text: '' | typeof PRIVATE_CHANNEL): Promise<void> {
+export async function listGroups(w: Workspace, text: string): Promise<void> {
   let [found, after] = [0, ''];
   do {
     const page = await w.admin<{ groups?: unknown[]; next?: string }>('ListGroups', {

@@ -1,4 +1,4 @@
-/** What `aged` measures, in this order. Reads come first, and the rows that destroy data come last. */
+/** The operations that `aged` measures, in order. Reads come first, and the rows that destroy data come last. */
 import { randomUUID } from 'node:crypto';
 import {
   applyRetention,

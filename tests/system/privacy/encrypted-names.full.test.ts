@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { describe, it } from 'mocha';
 import type { PgStores } from '../../../services/accounts/identity/pg-stores.ts';
+import type { UserPage } from '../../../services/accounts/identity/users/pg-administration.ts';
 import type { Caller } from '../../../services/accounts/identity/contract.ts';
 import type { Identity } from '../../../services/accounts/identity/identity.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from '../accounts/identity-setup.ts';
@@ -152,6 +154,41 @@ describe('names in PostgreSQL', () => {
     await assertRejected(signUp('early', 'another password'), 'USERNAME_TAKEN');
     await signUp('later', PASSWORD);
     await assertRejected(signUp('latest', PASSWORD), 'SIGNUP_CLOSED');
+  });
+
+  it('are decrypted only for the page that an operator sees, until a name changes', async () => {
+    const deployment = await createDeployment();
+    const { stores, identity } = deployment;
+    const { ann, bob } = await users(deployment);
+    await storeAsPlaintext(deployment);
+    for (const username of ['zoe', 'carl', 'yara', 'dora'])
+      await identity.signUp({ username, password: PASSWORD }, CLIENT_ORIGIN);
+    const list = async (fields: Partial<UserPage>): Promise<string[]> => {
+      const page = {
+        after: undefined,
+        limit: 2,
+        disabledOnly: false,
+        search: '',
+        sortByName: true,
+      };
+      const found = await stores.administration.listUsers({ ...page, ...fields });
+      return found.map(({ username }) => username);
+    };
+    assert.deepEqual(await list({}), ['bob', 'carl']);
+    const byId = await list({ sortByName: false, limit: 9 });
+    const open = mock.method(stores.cipher, 'open');
+    assert.deepEqual(await list({ after: ann.userId }), ['yara', 'zoe']);
+    assert.deepEqual(await list({ search: 'ra' }), ['dora', 'yara']);
+    assert.deepEqual(
+      await list({ search: 'ra', sortByName: false }),
+      byId.filter((name) => name.endsWith('ra')),
+    );
+    assert.equal(open.mock.callCount(), 6);
+    open.mock.restore();
+    await identity.updateMe(bob, { displayName: 'Zorba' });
+    assert.deepEqual(await list({ search: 'z', limit: 9 }), ['marisol', 'zoe', 'bob']);
+    await stores.administration.setDisabled(bob.userId, Date.now());
+    assert.deepEqual(await list({ disabledOnly: true }), ['bob']);
   });
 
   it('are decrypted only for prefix matches when an operator searches many accounts', async () => {

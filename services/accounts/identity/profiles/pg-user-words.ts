@@ -65,10 +65,14 @@ function buildSearchText(names: Names): string {
  * For example, `uller` and `ueller` both match `Müller`.
  */
 export function matchesName(names: Names, search: string): boolean {
-  if (buildSearchText(names).includes(search)) return true;
+  return listSearchTexts(names).some((text) => text.includes(search));
+}
+
+/** Returns the texts in which `matchesName` searches. */
+export function listSearchTexts(names: Names): readonly string[] {
   const written = names.displayName.toLowerCase().normalize('NFC');
   const other = expandDigraphs(written);
-  return other !== written && foldText(other).includes(search);
+  return [buildSearchText(names), ...(other === written ? [] : [foldText(other)])];
 }
 
 export function getSearchWords(names: Names): string[] {

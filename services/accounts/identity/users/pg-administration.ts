@@ -7,6 +7,7 @@ import type { SessionId, UserId } from '../../../../core/ids.ts';
 import { respellName } from '../../../../core/portable/search/name-search.ts';
 import { LOCKED_LINKS } from './account-state.ts';
 import { runGuarded, type AdminGuard } from './last-admin.ts';
+import { UserDirectory, type DirectoryEntry } from './user-directory.ts';
 import type { AppReference } from '../app-users/app-user-rules.ts';
 import type { ServiceToken, UserKind, UserRole } from '../contract.ts';
 import type { ListedSession, OnDisabled } from '../ports.ts';
@@ -133,6 +134,13 @@ const BY_ID: Statement = {
   text: `select ${USER_COLUMNS} from users where user_id = $1 and kind <> 'deleted'`,
   isRead: true,
 };
+const BY_IDS: Statement = {
+  name: 'admin_users_by_ids',
+  text: `select ${USER_COLUMNS} from unnest($1::uuid[]) with ordinality as wanted (user_id, place)
+    join users using (user_id)
+    where (not $2::boolean or suspended_at is not null) and kind <> 'deleted' order by place`,
+  isRead: true,
+};
 const BY_USERNAME: Statement = {
   name: 'admin_user_by_username',
   text: `select ${USER_COLUMNS} from users
@@ -244,12 +252,14 @@ const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 export class PgAdministration {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
+  readonly #directory: UserDirectory;
   readonly #onDisabled: OnDisabled | undefined;
 
   constructor(database: Database, sealer: FieldCipher, onDisabled?: OnDisabled) {
     this.#onDisabled = onDisabled;
     this.#database = database;
     this.#sealer = sealer;
+    this.#directory = new UserDirectory(database, sealer);
   }
 
   async countUsers(): Promise<{ readonly total: number; readonly disabled: number }> {
@@ -282,14 +292,39 @@ export class PgAdministration {
 
   /** Lists users in sign-up order by default. */
   async listUsers(page: UserPage): Promise<readonly UserRecord[]> {
-    if (page.sortByName !== true || (await this.#database.query(ARE_MANY, [])).length > 0)
+    const needsNames = page.sortByName === true || page.search !== '';
+    if (!needsNames || (await this.#database.query(ARE_MANY, [])).length > 0)
       return (await this.#findUsers(page)).slice(0, page.limit);
-    // Names are encrypted at rest, so the database cannot sort them.
-    const last = page.after && (await this.findUser({ userId: page.after }));
-    return (await this.#findUsers({ ...page, after: undefined, limit: Infinity }))
-      .filter((user) => last === undefined || compareUsers(user, last) > 0)
-      .sort(compareUsers)
-      .slice(0, page.limit);
+    const uuids = await this.#searchDirectory(page);
+    const found: UserRecord[] = [];
+    // The first batch fills the page, unless a filter drops some users.
+    for (let size = page.limit; uuids.length > 0 && found.length < page.limit; size = USERS_READ) {
+      const rows = await this.#database.query(BY_IDS, [uuids.splice(0, size), page.disabledOnly]);
+      const users = rows.map((row) => toUserRecord(row, this.#sealer));
+      found.push(...users.filter((user) => matchesFilters(user, page)));
+    }
+    return found.slice(0, page.limit);
+  }
+
+  /** Returns the users after the page's cursor who match its search or address, in the page's order. */
+  async #searchDirectory({ after, search, email, sortByName }: UserPage): Promise<string[]> {
+    const spellings = respellName(search);
+    const addressed = new Set((await this.#findByEmail(email)).map((row) => row['user_id']));
+    const isMatch = ({ uuid, searchTexts }: DirectoryEntry): boolean =>
+      addressed.has(uuid) ||
+      searchTexts.some((text) => spellings.some((spelling) => text.includes(spelling)));
+    const last = after === undefined ? FIRST_ID : toUuid('usr', after);
+    const all = await this.#directory.list();
+    const rest = sortByName
+      ? all.slice(all.findIndex(({ uuid }) => uuid === last) + 1)
+      : all.filter(({ uuid }) => uuid > last);
+    const uuids = rest.filter(isMatch).map(({ uuid }) => uuid);
+    return sortByName ? uuids : uuids.sort();
+  }
+
+  async #findByEmail(email: string | undefined): Promise<readonly Row[]> {
+    if (email === undefined) return [];
+    return this.#database.query(BY_EMAIL, [hashEmail(this.#sealer, email)]);
   }
 
   /** In sign-up order. The result can exceed the page's limit. */
@@ -297,8 +332,7 @@ export class PgAdministration {
     const named = await this.#scanUsers(page);
     if (page.email === undefined) return named;
     const after = page.after === undefined ? FIRST_ID : toUuid('usr', page.after);
-    const rows = await this.#database.query(BY_EMAIL, [hashEmail(this.#sealer, page.email)]);
-    const addressed = rows
+    const addressed = (await this.#findByEmail(page.email))
       .filter((row) => readText(row, 'user_id') > after)
       .map((row) => toUserRecord(row, this.#sealer))
       .filter((user) => matchesFilters(user, page));
@@ -311,9 +345,8 @@ export class PgAdministration {
     const spellings = respellName(search);
     const found: UserRecord[] = [];
     let behind = after === undefined ? FIRST_ID : toUuid('usr', after);
-    const isByIndex = search !== '' && (await this.#database.query(ARE_MANY, [])).length > 0;
     const { username, words = username } = hashQuery(this.#sealer, search);
-    const [list, hashes] = isByIndex ? [LIST_BEGUN, [username, words]] : [LIST_USERS, []];
+    const [list, hashes] = search === '' ? [LIST_USERS, []] : [LIST_BEGUN, [username, words]];
     for (;;) {
       const rows = await this.#database.query(list, [behind, disabledOnly, USERS_READ, ...hashes]);
       for (const row of rows) {
@@ -446,14 +479,6 @@ export function matchesFilters(user: UserRecord, page: Omit<UserPage, 'after'>):
     (page.unclaimedOnly !== true || user.unclaimed === true) &&
     (page.lockedOnly !== true || user.lockTimeMs !== undefined)
   );
-}
-
-let collator: Intl.Collator | undefined;
-
-function compareUsers(a: UserRecord, b: UserRecord): number {
-  collator ??= new Intl.Collator('en');
-  const order = collator.compare(a.displayName || a.username, b.displayName || b.username);
-  return order || collator.compare(a.userId, b.userId);
 }
 
 function toInviteRecord(cipher: FieldCipher, row: Row): InviteRecord {
