@@ -6,6 +6,7 @@ import {
   listGroups,
   measureDelivery,
   openChannel,
+  openGroup,
   restore,
   resume,
   search,
@@ -76,7 +77,7 @@ const READS: Rows = {
   'Console: open a user': (w) => w.admin('GetUser', { user: 'heavy' }),
   'Console: page of channels': (w) => listGroups(w, ''),
   'Console: find a channel': (w) => listGroups(w, PRIVATE_CHANNEL),
-  'Console: open #general': (w) => w.admin('GetGroup', { conversationId: w.channels.general, countMessages: true, countLimit: 1000, memberLimit: 50 }),
+  'Console: open #general': (w) => openGroup(w, w.channels.general),
   'Console: audit log': (w) => w.admin('ListAudit', { limit: 50 }),
 };
 
