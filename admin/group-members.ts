@@ -1,7 +1,7 @@
 /** Reads a conversation's members for the operator. Only the returned members' profiles are loaded. */
 import { ROLES } from '../core/commands/facts.ts';
-import { encodeId, splitRawIds, type UserId } from '../core/ids.ts';
-import { toUserIds } from '../api/methods/address.ts';
+import { encodeId, type UserId } from '../core/ids.ts';
+import { splitUserIds } from '../api/methods/address.ts';
 import type { BrokerClient } from '../platform/broker-client/broker-client.ts';
 import type { Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/groups_pb.ts';
@@ -32,7 +32,7 @@ export async function listRoles(
 ): Promise<readonly MemberRole[]> {
   const conversationId = encodeId('cnv', raw);
   const { users, roles } = await broker.query('Link.Roster', raw, { conversationId });
-  return toUserIds(splitRawIds(users)).map((userId, i) => ({
+  return splitUserIds(users).map((userId, i) => ({
     userId,
     role: ROLES[roles[i] ?? -1] ?? 'member',
   }));

@@ -64,6 +64,15 @@ export function encodeId(prefix: IdPrefix, raw: Uint8Array): string {
   return SCRATCH.toString('latin1', 0, end);
 }
 
+/** Encodes concatenated raw IDs, without creating a view of each one. */
+export function encodeIds(prefix: IdPrefix, raws: Uint8Array): string[] {
+  const start = writeIdPrefix(SCRATCH, 0, prefix);
+  const ids: string[] = [];
+  for (let at = 0; at + ID_BYTES <= raws.length; at += ID_BYTES)
+    ids.push(SCRATCH.toString('latin1', 0, writeIdDigits(SCRATCH, start, raws, at)));
+  return ids;
+}
+
 /** Writes the prefix and its underscore as ASCII. Returns the end offset. */
 export function writeIdPrefix(out: Buffer, at: number, prefix: IdPrefix): number {
   for (let i = 0; i < prefix.length; i++) out[at + i] = prefix.charCodeAt(i);

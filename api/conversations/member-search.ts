@@ -13,12 +13,11 @@ import {
   isNameBoundary,
   MENTION_UNITS_MAX,
 } from '../../core/portable/messages/mention-names.ts';
-import { parseAddress, toUserIds } from '../methods/address.ts';
+import { parseAddress, splitUserIds } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { ResponseOf } from '../methods/method-names.ts';
 import type { Handlers } from '../routines/handler.ts';
 import { callIdentity, perform, query, type Routine } from '../routines/routine.ts';
-import { splitIds } from '../sync/changes.ts';
 import { checkFields } from '../validation/field-rule.ts';
 import { REQUEST_RULES } from '../validation/request-rules.ts';
 
@@ -94,11 +93,10 @@ function* readMembers(address: string, caller: Caller): Routine<readonly NamedMe
     yield* waitForTurn(caller, 0);
     const request = { conversationId };
     const { users, roles } = yield* query({ method: 'Link.Roster', key, caller, request });
-    const codes = [...roles];
-    const names = yield* perform({ ask: 'names', userIds: toUserIds(splitIds(users)) });
+    const names = yield* perform({ ask: 'names', userIds: splitUserIds(users) });
     yield* waitForTurn(caller, names.length);
     return names
-      .map((name, i) => name && { name, role: ROLE_CODES.indexOf(codes[i] ?? ROLE.member) })
+      .map((name, i) => name && { name, role: ROLE_CODES.indexOf(roles[i] ?? ROLE.member) })
       .filter((member) => member !== undefined);
   } catch (error) {
     // A DM without messages has no members yet.

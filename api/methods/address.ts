@@ -3,7 +3,14 @@
  * accepted anywhere the derived ID is, even before the conversation exists.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { directConversationRaw, encodeId, parseId, decodeId, type UserId } from '../../core/ids.ts';
+import {
+  directConversationRaw,
+  encodeId,
+  encodeIds,
+  parseId,
+  decodeId,
+  type UserId,
+} from '../../core/ids.ts';
 import type { Caller } from './caller.ts';
 import { FOCUS_CONVERSATIONS_MAX, MEMBERS_REQUEST_MAX } from '../validation/limits.ts';
 import { badField } from '../validation/field-errors.ts';
@@ -64,6 +71,12 @@ export function unknownUserError(userId: string): ParleyError {
 export function toUserIds(users: readonly Uint8Array[]): UserId[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return users.map((user) => encodeId('usr', user) as UserId);
+}
+
+/** Like `toUserIds`, for concatenated raw IDs. */
+export function splitUserIds(users: Uint8Array): UserId[] {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return encodeIds('usr', users) as UserId[];
 }
 
 export function toRawIds(ids: readonly UserId[]): Uint8Array[] {

@@ -35,7 +35,9 @@ export class NameCache {
     const names: (IndexedName | undefined)[] = [];
     for (let at = 0; at < userIds.length; at += BATCH) {
       const entries = this.#getEntries(userIds.slice(at, at + BATCH));
-      await Promise.all(new Set(entries.flatMap(({ loading }) => loading ?? [])));
+      const loads = new Set<Promise<void>>();
+      for (const { loading } of entries) if (loading !== undefined) loads.add(loading);
+      await Promise.all(loads);
       for (const { name } of entries) names.push(name);
     }
     return names;
