@@ -14,6 +14,9 @@ import { QUERY } from '../core/wire/query.ts';
 import { ListeningFixture } from '../gateways/testing/listening-fixture.ts';
 import { TestClient } from '../gateways/testing/test-client.ts';
 import { BrokerClient } from '../platform/broker-client/broker-client.ts';
+import { runInWorkContext } from '../platform/system/work-context.ts';
+import { ConversationStore } from '../services/backend/server-api/conversation-store.ts';
+import { readHistoryPage } from '../services/backend/server-api/pages.ts';
 import { getCodec } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import { deleteMessagesOf } from '../services/accounts/privacy/personal-chats.ts';
@@ -169,6 +172,24 @@ describe('a reader', () => {
     const paid = getCharge(toReadAccount(bob.userId));
     assert.ok(paid > 2 * MIB && paid < 5 * MIB, `${paid}`);
     assert.ok(getCharge(bob.userId) < 8192, `${getCharge(bob.userId)}`);
+  });
+
+  it('of the server-side API gets small pages too, and pays for their elements and the store’s time', async () => {
+    const chat = await openChat();
+    await chat.send(chat.ann, 3, () => ({ body: contents.encode({ message: FORMATTED }) }));
+    const paid = { cost: 0, costUs: 0 };
+    const owner = {
+      owner: 'backend',
+      charge: (cost: number) => void (paid.cost += cost),
+      chargeQuery: (costUs: number) => void (paid.costUs += costUs),
+    };
+    const store = new ConversationStore(fixture.running.gateway.stores);
+    const { messages, nextPageToken } = await runInWorkContext(owner, () =>
+      readHistoryPage(store, chat.raw, { limit: 50, pageToken: '' }),
+    );
+    assert.deepEqual([messages.length, nextPageToken !== ''], [2, true]);
+    assert.ok(paid.cost > 16_000 * 16 && paid.cost < MIB / 2, `${paid.cost}`);
+    assert.ok(paid.costUs > 0 && paid.costUs === chat.answers.at(-1)?.costUs);
   });
 
   it('still sends after using up the budget for reads', async () => {

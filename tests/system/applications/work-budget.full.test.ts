@@ -232,7 +232,7 @@ function largeCallSuite(): void {
   });
 
   it(
-    'returns a page unchanged on every transport, and counts its work apart from sends',
+    'returns a page unchanged on every transport, and counts reads apart from sends',
     besideUser(async () => {
       await fixture.admin.setSettings({ set: [HIGHEST_RATE] });
       const heavy = await createRoom();
@@ -248,8 +248,16 @@ function largeCallSuite(): void {
         'GET conversations/room/messages',
       );
       assert.deepEqual(page.messages.at(-1)?.content, { message: { text: TEXT } });
+      // A page of the heaviest messages leaves budget for further reads, even at the lowest rate.
+      await heavy.backend.call('GET users/ada');
+      await heavy.backend.request('POST users:batchGet', { users: ['x'.repeat(4_000_000)] });
       await assertLimited(heavy, 'GET');
-      await heavy.backend.call('POST conversations/room/messages', { sender: 'ada', text: 'Hi' });
+      const body = { message: { text: { body: 'Hi' } } };
+      const { results } = await heavy.backend.call<{ results: { commit?: object }[] }>(
+        'POST messages:batchSend',
+        { messages: [{ conversation: 'room', body }] },
+      );
+      assert.ok(results[0]?.commit);
     }),
   );
 }
