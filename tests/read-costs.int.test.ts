@@ -162,7 +162,7 @@ describe('a reader', () => {
     const client = await connect(bob);
     const getCharge = recordCharges();
     for (const method of ['Messages.List', 'Messages.ListRows', 'Sync.SyncConversation'] as const) {
-      const reply = await client.request({ call: { method, request: { conversationId } } });
+      const reply = await client.call(method, { conversationId });
       const entities = JSON.stringify(reply).split('"bold"').length - 1;
       // A sync also carries the conversation's last message.
       assert.equal(entities, method === 'Sync.SyncConversation' ? 6000 : 4000, method);
@@ -200,9 +200,7 @@ describe('a reader', () => {
     assert.deepEqual(await readOverHttp(chat), [429, 429, 429]);
     await sendOverHttp(chat);
     const client = await connect(bob);
-    const { error } = await client.request({
-      call: { method: 'Messages.List', request: { conversationId } },
-    });
+    const { error } = await client.call('Messages.List', { conversationId });
     assert.equal(error?.reason, 'RATE_LIMITED');
     assert.equal((await client.sendText(conversationId, 'hello')).commit?.sequence, 5);
   });
@@ -214,9 +212,8 @@ describe('a reader', () => {
     const client = await connect(bob);
     fixture.running.gateway.work.charge(toReadAccount(bob.userId), 20.5 * MIB);
     let answered = 0;
-    const call = { method: 'Conversations.Get', request: { conversationId } };
     const reads = Array.from({ length: 256 }, () =>
-      client.request({ call }).finally(() => answered++),
+      client.call('Conversations.Get', { conversationId }).finally(() => answered++),
     );
     assert.equal((await client.sendText(conversationId, 'hello')).error, undefined);
     await sendOverHttp(chat);

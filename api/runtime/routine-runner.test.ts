@@ -29,7 +29,7 @@ describe('the routine runner', () => {
       query: (_header, _request, done) => done({ bytes: new Uint8Array(0), index: 0, costUs: 5e6 }),
     };
     const options = { clock: time, timers: time, limits: { roundTripMs: 0 }, work, stores };
-    const runner = new RoutineRunner(options as ConstructorParameters<typeof RoutineRunner>[0]);
+    const runner = new RoutineRunner(options as never);
     function* scan(isSearch: boolean): Routine<string> {
       if (isSearch) yield [{ ask: 'search-turn', userId: 'ann', entitiesRead: 0 }];
       yield* rawQuery({ method: 'Link.Scan', key: ANONYMOUS.user, caller: ANONYMOUS, request: {} });

@@ -213,6 +213,7 @@ export function createReplicaReads(store: Store): StoreReads {
       access: unit.access,
       courier: unit.courier,
       channels: unit.channels,
+      groups: unit.groups,
       quarantine: unit.quarantine,
       get unflushedLog() {
         return unit.unflushedLog;

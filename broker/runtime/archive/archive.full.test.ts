@@ -297,6 +297,8 @@ describe('an unavailable archive', () => {
       conversationId: encodeId('cnv', DIRECT),
       cursor: { epoch: reads.epoch, sequence: 11 },
       limit: 5,
+      omitMembers: false,
+      omitThreadReplies: false,
     };
     const sync = async (pageToken = '') => {
       const { response } = await node.until(
