@@ -114,7 +114,10 @@ export class UnreadRows {
   /** Each row stores the number of mentions of everyone so far, so bisection finds those in (`low`, `high`]. */
   async *#findMentionsOfAll(low: CurrentRow, high: CurrentRow): AsyncGenerator<CurrentRow> {
     if (new RowView(low.row).mentionAllOrdinal === new RowView(high.row).mentionAllOrdinal) return;
-    if (high.sequence === low.sequence + 1) return yield high;
+    if (high.sequence === low.sequence + 1) {
+      yield high;
+      return;
+    }
     const middle = await this.#read({ sequence: Math.floor((low.sequence + high.sequence) / 2) });
     if (middle === undefined) return;
     yield* this.#findMentionsOfAll(middle, high);

@@ -215,6 +215,9 @@ export function createReplicaReads(store: Store): StoreReads {
       channels: unit.channels,
       groups: unit.groups,
       quarantine: unit.quarantine,
+      get isTrimmed() {
+        return unit.isTrimmed;
+      },
       get unflushedLog() {
         return unit.unflushedLog;
       },

@@ -77,7 +77,7 @@ export async function search(
   let page: SearchPage = {};
   do {
     const query = new URLSearchParams({ ...fields, pageToken: page.nextPageToken ?? '' });
-    page = await w.rest<SearchPage>(role, `search/messages?${query}`);
+    page = await w.rest<SearchPage>(role, `search/messages?${query.toString()}`);
     assert.ok(!page.incomplete, 'the search was incomplete');
   } while (!page.hits?.length && page.nextPageToken && !signal?.aborted);
   assert.equal(!page.hits?.length, fields['query'] === WORDS.phrase, 'wrong search result');

@@ -164,7 +164,7 @@ function GroupDetails({ conversationId }: { conversationId: string }): ReactNode
   });
   const holds = useHolds();
   if (answer?.group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
-  const { group, members = [] } = answer;
+  const { group, members } = answer;
   const isDirect = group.direct === true;
   const name = isDirect ? members.map(getDisplayName).join(', ') : group.name;
   return (
