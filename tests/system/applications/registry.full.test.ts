@@ -300,7 +300,8 @@ describe('managing applications', () => {
     const undo = ['--undo', deletion?.id ?? assert.fail()];
     assert.ok((await parley('restore', place, ...undo, '--json')).includes(name));
     await f.server.start({}, PATIENT.timeoutMs);
-    assert.equal((await mistake.backend.request('GET application')).status, 401);
+    // The deletion revoked the application's tokens, so undoing it makes them valid again.
+    assert.equal((await mistake.backend.request('GET application')).status, 200);
     const returned = await (await f.createApplication(name)).signIn('ann');
     assert.match(await read(returned, group), /bring me back/);
     await waitFor(
