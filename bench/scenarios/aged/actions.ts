@@ -122,6 +122,17 @@ export async function listGroups(w: Workspace, text: string): Promise<void> {
   assert.ok(found > 0, 'the console found no group');
 }
 
+/** An older checkout's console sends no limits, and its server rejects them. */
+export function openGroup(w: Workspace, conversationId: string): Promise<unknown> {
+  const request = { conversationId, countMessages: true };
+  return w
+    .admin('GetGroup', { ...request, countLimit: 1000, memberLimit: 50 })
+    .catch((error: unknown) => {
+      if (!String(error).includes('UNKNOWN_FIELD')) throw error;
+      return w.admin('GetGroup', request);
+    });
+}
+
 export async function erase(w: Workspace, role: Role): Promise<void> {
   await w.cli(['user', 'erase', role, '--messages', '--yes']);
   const isErased = async (): Promise<boolean> => {
