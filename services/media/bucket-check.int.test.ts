@@ -28,11 +28,12 @@ describe('the check of a bucket’s encryption', () => {
 
   /** `setting` is the response to GetBucketEncryption. */
   async function check(setting: readonly [number, string], objectHeaders = {}): Promise<string> {
-    let objects = 0;
+    const objects = new Set<string>();
     const store = createServer((request, response) => {
       const { method, url = '' } = request.resume();
-      if (method === 'POST' && url.includes('uploadId')) objects++;
-      if (method === 'DELETE' && !url.includes('uploadId')) objects--;
+      const [path = ''] = url.split('?');
+      if (method === 'POST' && url.includes('uploadId')) objects.add(path);
+      if (method === 'DELETE' && !url.includes('uploadId')) objects.delete(path);
       if (url.includes('?encryption')) response.writeHead(setting[0]).end(setting[1]);
       else if (method === 'HEAD') response.writeHead(200, objectHeaders).end();
       else response.end('<R><UploadId>1</UploadId><Part><PartNumber>1</PartNumber></Part></R>');
@@ -41,7 +42,7 @@ describe('the check of a bucket’s encryption', () => {
     const { port } = store.address() as AddressInfo;
     const found = await checkBucketEncryption(`http://key:secret@127.0.0.1:${port}/media`);
     store.close().closeAllConnections();
-    assert.equal(objects, 0);
+    assert.deepEqual([...objects], []);
     assert.notEqual(found && found.isAdvice === true, false);
     return found === undefined ? 'encrypted' : `${found.cause}: ${found.fix}`;
   }

@@ -10,11 +10,11 @@ import { buffer } from 'node:stream/consumers';
 import {
   AbortMultipartUploadCommand,
   CompleteMultipartUploadCommand,
+  CopyObjectCommand,
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
   GetBucketEncryptionCommand,
   GetObjectCommand,
-  type GetObjectCommandOutput,
   HeadObjectCommand,
   ListObjectsV2Command,
   ListPartsCommand,
@@ -242,24 +242,40 @@ export class S3Store implements ProbedStore {
 
   async setLinksEnabled({ key }: FileRef, isEnabled: boolean): Promise<void> {
     const [from, to] = isEnabled ? [key + UNLINKED, key] : [key, key + UNLINKED];
-    const sizeBytes = await this.#readSize(from);
+    const sizeBytes = await this.#readSize(from).catch(async (error: unknown) => {
+      // A forbidden source is missing if the file is already at its destination.
+      if (isForbidden(error) && (await this.#readSize(to).catch(ignoreMissing)) !== undefined)
+        return undefined;
+      return ignoreMissing(error);
+    });
     if (sizeBytes === undefined) return;
     await this.#copyObject(from, { key: to, sizeBytes });
     await this.#deleteObject(from);
   }
 
-  /** Copies in parts, because a single request is limited to 5 GiB. */
+  /** Amazon S3 limits a single request to 5 GiB, but Google Cloud Storage cannot copy in parts. */
   async #copyObject(from: string, to: Omit<FileRef, 'uploadId'>): Promise<void> {
+    const CopySource = `${this.#bucket}/${from}`;
+    const isCopied =
+      to.sizeBytes > COPY_BYTES &&
+      (await this.#copyParts(CopySource, to).then(() => true, ignoreRejection));
+    if (isCopied !== true) {
+      const command = new CopyObjectCommand({ ...this.#toObjectParams(to.key), CopySource });
+      await this.#call((options) => this.#client.send(command, options));
+    }
+    if ((await this.#readSize(to.key).catch(ignoreMissing)) !== to.sizeBytes)
+      throw toStoreError(new DOMException('the copy is incomplete', 'IncompleteCopy'));
+  }
+
+  async #copyParts(CopySource: string, to: Omit<FileRef, 'uploadId'>): Promise<void> {
     const file = { ...to, uploadId: await this.#createUpload(to.key, false) };
     try {
       for (let at = 0; at < to.sizeBytes; at += COPY_BYTES) {
-        const range = `bytes=${at}-${Math.min(at + COPY_BYTES, to.sizeBytes) - 1}`;
         const command = new UploadPartCopyCommand({
           ...this.#toUploadParams(file),
           PartNumber: at / COPY_BYTES + 1,
-          CopySource: `${this.#bucket}/${from}`,
-          // AWS rejects a range for a source of up to 5 MB.
-          CopySourceRange: to.sizeBytes > COPY_BYTES ? range : undefined,
+          CopySource,
+          CopySourceRange: `bytes=${at}-${Math.min(at + COPY_BYTES, to.sizeBytes) - 1}`,
         });
         await this.#call((options) => this.#client.send(command, options));
       }
@@ -268,17 +284,15 @@ export class S3Store implements ProbedStore {
       await this.#abort(file).catch(() => undefined);
       throw error;
     }
-    if ((await this.#readSize(to.key)) !== to.sizeBytes)
-      throw toStoreError(new DOMException('the copy is incomplete', 'IncompleteCopy'));
   }
 
   async *read({ key }: Pick<FileRef, 'key'>, range?: ByteRange): AsyncGenerator<Uint8Array> {
     const Range = range === undefined ? undefined : `bytes=${range.from}-${range.until - 1}`;
-    const get = (name: string): Promise<GetObjectCommandOutput> =>
+    const { Body } = await findObject(key, (name) =>
       this.#call(() =>
         this.#client.send(new GetObjectCommand({ ...this.#toObjectParams(name), Range })),
-      );
-    const { Body } = (await get(key).catch(ignoreMissing)) ?? (await get(key + UNLINKED));
+      ),
+    );
     if (!(Body instanceof Readable)) return;
     const stalled = (): void =>
       void Body.destroy(new DOMException('the download stalled', 'TimeoutError'));
@@ -333,15 +347,13 @@ export class S3Store implements ProbedStore {
   }
 
   async has({ key, sizeBytes }: FileRef): Promise<boolean> {
-    return ((await this.#readSize(key)) ?? (await this.#readSize(key + UNLINKED))) === sizeBytes;
+    const size = await findObject(key, (name) => this.#readSize(name)).catch(ignoreMissing);
+    return size === sizeBytes;
   }
 
   async #readSize(key: string): Promise<number | undefined> {
     const command = new HeadObjectCommand(this.#toObjectParams(key));
-    const head = await this.#call((options) => this.#client.send(command, options)).catch(
-      ignoreMissing,
-    );
-    return head?.ContentLength;
+    return (await this.#call((options) => this.#client.send(command, options))).ContentLength;
   }
 
   /** Returns true if the store reports that it has encrypted this object. */
@@ -506,10 +518,33 @@ function toStoreError(cause: unknown): ParleyError {
 
 const ignoreMissing = ignoreReason('MEDIA_UNKNOWN');
 
-/** Stores respond to a wrong or unsupported checksum with 400 or 501. */
-function ignoreRejection(error: unknown): undefined {
+/** Sends the request to the file's key, and then to the key that the file has without links. */
+function findObject<T>(key: string, request: (key: string) => Promise<T>): Promise<T> {
+  return request(key).catch((error: unknown) => {
+    if (!mayBeMissing(error)) throw error;
+    return request(key + UNLINKED).catch((second: unknown) => {
+      throw mayBeMissing(second) ? error : second;
+    });
+  });
+}
+
+/** Amazon S3 returns 403 for a missing object if the access key may not list the bucket. */
+function mayBeMissing(error: unknown): boolean {
+  return isForbidden(error) || (error instanceof ParleyError && error.reason === 'MEDIA_UNKNOWN');
+}
+
+function isForbidden(error: unknown): boolean {
+  return getStatus(error) === 403;
+}
+
+function getStatus(error: unknown): number | undefined {
   const cause = error instanceof ParleyError ? error.cause : undefined;
-  const status = cause instanceof S3ServiceException ? cause.$metadata.httpStatusCode : undefined;
+  return cause instanceof S3ServiceException ? cause.$metadata.httpStatusCode : undefined;
+}
+
+/** Stores respond to a wrong checksum or an unsupported request with 400 or 501. */
+function ignoreRejection(error: unknown): undefined {
+  const status = getStatus(error);
   if (status === 400 || status === 501) return undefined;
   throw error;
 }
