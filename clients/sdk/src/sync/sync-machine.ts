@@ -114,6 +114,8 @@ export interface SyncOutcome {
   /** Large groups that need a sync but are not being viewed. For these groups, the server only pushes the head. */
   readonly lateSyncs: Set<ConversationId>;
   readonly resources: Set<ConversationId>;
+  /** Conversations whose sync skipped rows. */
+  skipped?: ConversationId[];
   /**
    * Conversations that were missing from the full list. This user has either left them or joined too recently for them
    * to be listed, so we have to check with the server. Also includes removals, which may be deletions.
@@ -530,6 +532,7 @@ export class SyncMachine {
     this.#applyAndTrim(log, outcome, () =>
       this.#recordRows(log, log.applySync(answer, o, this.#getRowContext(log, messages)), outcome),
     );
+    if (isLast && answer.hole) (outcome.skipped ??= []).push(log.id);
     this.#replayThreadPushes(log, messages, event.pushCount);
   }
 

@@ -29,6 +29,29 @@ describe('conversation views', () => {
     assert.equal(conversation.members.get().items.length, 3);
   });
 
+  it('reloads the members after a disconnect during which one replaced another', async () => {
+    const fixture = new ClientFixture();
+    const { server } = fixture;
+    const group = server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    const ana = await fixture.startDevice(ANA);
+    const conversation = ana.client.conversation(group.id);
+    conversation.timeline();
+    conversation.members.subscribe(() => undefined);
+    await fixture.advance(300);
+    server.isUp = false;
+    server.cut();
+    const leaving = group.members.get(BO);
+    assert.ok(leaving);
+    group.members.delete(BO);
+    group.members.set(CY, leaving);
+    for (let i = 0; i < 300; i++) server.postMessage(group, CY, 'missed');
+    server.isUp = true;
+    ana.host.emitSignal('online');
+    await fixture.advance(2_000);
+    const listed = conversation.members.get().items.map(({ userId }) => userId);
+    assert.deepEqual(listed.toSorted(), [ANA, CY].toSorted());
+  });
+
   it('load the peer’s display name for a DM automatically', async () => {
     const fixture = new ClientFixture();
     fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');

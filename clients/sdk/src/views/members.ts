@@ -66,7 +66,13 @@ export class LiveMembers implements Members {
     if (this.#isUsed) this.#reload().catch(() => undefined);
   }
 
-  /** After a long disconnect, sync skips rows, so the count may be the only sign of a change. */
+  /** Skipped rows may have changed the members or their roles. A list without subscribers waits for its next one. */
+  invalidate(): void {
+    this.#isStale = true;
+    if (this.#state.isWatched) this.changed();
+  }
+
+  /** A conversation without cached messages is not synced, so the count may be the only sign of a change. */
   onCount(count: number | undefined): void {
     if (count === this.#memberCount || this.#loading) return;
     this.#memberCount = count;

@@ -100,6 +100,7 @@ export class Views {
       this.#find(conversationId)?.onErased(ALL_ROWS);
     for (const id of outcome.deleted ?? []) this.#find(id)?.erase();
     for (const id of outcome.resources) this.#find(id)?.members.changed();
+    for (const id of outcome.skipped ?? []) this.#find(id)?.members.invalidate();
     for (const each of outcome.typing)
       this.#find(each.conversationId)?.onTyping(each.userId, each.isTyping);
     this.refreshLists();
