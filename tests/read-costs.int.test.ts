@@ -174,6 +174,22 @@ describe('a reader', () => {
     assert.ok(getCharge(bob.userId) < 8192, `${getCharge(bob.userId)}`);
   });
 
+  it('gets heavily formatted threads in small pages', async () => {
+    const chat = await openChat();
+    const body = contents.encode({ message: FORMATTED });
+    await chat.send(chat.ann, 5, () => ({ body }));
+    await chat.send(chat.ann, 5, (i) => ({ body, threadRoot: i + 1 }));
+    const sizes: number[] = [];
+    let pageToken = '';
+    do {
+      const { text } = await fixture.request(`GET /v1/threads?pageToken=${pageToken}`, chat.bob);
+      const page = JSON.parse(text) as { threads: unknown[]; nextPageToken?: string };
+      sizes.push(page.threads.length);
+      pageToken = page.nextPageToken ?? '';
+    } while (pageToken !== '');
+    assert.deepEqual(sizes, [1, 1, 1, 1, 1]);
+  });
+
   it('of the server-side API gets small pages too, and pays for their elements and the store’s time', async () => {
     const chat = await openChat();
     await chat.send(chat.ann, 3, () => ({ body: contents.encode({ message: FORMATTED }) }));

@@ -1,4 +1,6 @@
 /** Decodes requests and encodes content on behalf of the client protocol, which is encoding-agnostic. */
+import { countElements, ELEMENT_BYTES } from '../../proto/count-elements.ts';
+import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import { getCodec } from '../../proto/codec.ts';
 import {
   ContentSchema,
@@ -17,6 +19,10 @@ const EMPTY_MESSAGE = getCodec(TextMessageSchema).fromJson({});
 const EMPTY_TEXT = getCodec(TextSchema).fromJson({});
 
 type Values = Readonly<Record<string, unknown>>;
+
+export function getMessageBytes(message: Uint8Array): number {
+  return Math.max(message.length, countElements(MessageSchema, message) * ELEMENT_BYTES);
+}
 
 /** Do not modify the result: plain text messages share their empty lists. */
 export function decodeContent(bytes: Uint8Array): Content {

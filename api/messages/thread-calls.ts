@@ -102,7 +102,8 @@ function* listThreads(
     if (page === undefined) continue;
     const [root, lastReply] = [page.root, page.replies[0]];
     threads.push({ conversationId: encodeId('cnv', last.conversation), root, lastReply });
-    bytes += (root?.length ?? 0) + (lastReply?.length ?? 0);
+    for (const message of [root, lastReply])
+      if (message !== undefined) bytes += context.getMessageBytes(message);
     if (bytes > PAGE_BYTES_MAX) break;
   }
   return {

@@ -47,6 +47,8 @@ export interface GatewayContext {
   encodeContent(content: Content): Uint8Array;
   /** Decodes stored content, and skips the fields that a newer version wrote. */
   readonly decodeContent: (bytes: Uint8Array) => Content;
+  /** Returns the size of an encoded message in a page. A heavily formatted message counts as larger than it is. */
+  readonly getMessageBytes: (message: Uint8Array) => number;
   hashPayload(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
   /** Returns 16 unpredictable bytes formatted as a UUID. */
   newUuid(): Uint8Array;

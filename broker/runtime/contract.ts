@@ -6,10 +6,9 @@ import type { ErrorFields } from '../../core/wire/link-payload.ts';
 import { RowView } from '../../core/commands/row.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import type { LogFilter } from './journal/log-page.ts';
-import { countContentElements } from './rows/content-elements.ts';
+import { countElements, ELEMENT_BYTES } from '../../proto/count-elements.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 
-/** A page of 512 KiB therefore has at most 16,384 elements in its large rows. */
-const ELEMENT_BYTES = 32;
 /** A shorter row has too few elements to matter, so an ordinary page is not scanned. */
 const SCANNED_BYTES_MIN = 512;
 
@@ -28,7 +27,8 @@ export function getRowBytes({ row, overlay }: CurrentRow): number {
   const bytes = row.length + overlay.length;
   if (bytes < SCANNED_BYTES_MIN) return bytes;
   const elements =
-    countContentElements(new RowView(row).body) + countContentElements(decodeOverlay(overlay).body);
+    countElements(ContentSchema, new RowView(row).body) +
+    countElements(ContentSchema, decodeOverlay(overlay).body);
   return Math.max(bytes, elements * ELEMENT_BYTES);
 }
 

@@ -60,7 +60,12 @@ import type {
   TokenVerifier,
 } from '../../api/routines/ports.ts';
 import { RateLimits } from '../../api/admission/rate-limits.ts';
-import { decodeContent, encodeContent, readRequest } from '../../api/codecs/request-codecs.ts';
+import {
+  decodeContent,
+  encodeContent,
+  getMessageBytes,
+  readRequest,
+} from '../../api/codecs/request-codecs.ts';
 import { LoopThrottle, type EventLoop } from './loop-throttle.ts';
 import { RefreshBatch } from './refresh-batch.ts';
 import { QualityMetrics } from './quality/quality.ts';
@@ -634,6 +639,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       listConfirmedShards: (user) => this.#scopes.listConfirmedShards(user),
       encodeContent: (content) => encodeContent(content),
       decodeContent,
+      getMessageBytes,
       hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),
       newUuid: () => newRawId(clock.nowMs(), (count) => random.bytes(count)),
       readRequest: (method, request) => readRequest(method, request),

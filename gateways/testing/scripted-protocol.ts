@@ -109,6 +109,7 @@ export class ScriptedProtocol {
       isShardUnavailable: (shard) => this.unavailableShards.has(shard),
       encodeContent: (content) => contents.encode(content),
       decodeContent: (bytes) => contents.decodeResponse(bytes),
+      getMessageBytes: ({ length }) => length,
       hashPayload: () => new Uint8Array(16).fill(9),
       newUuid: () => newRawId(4),
       readRequest: (method, request) => {

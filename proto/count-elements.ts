@@ -1,26 +1,30 @@
-/** Counts the fields of an encoded message body without decoding it. A reader pays for each field that it converts. */
+/** Counts the fields of an encoded message without decoding it. A reader pays for each field that it converts. */
 import type { DescMessage } from '@bufbuild/protobuf';
-import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 
 /** The nested messages of a message, indexed by field number. */
 type Nesting = (Nesting | undefined)[];
+
+/** An element takes up at least this much of a page, so a page of 512 KiB has at most 16,384 elements. */
+export const ELEMENT_BYTES = 32;
 
 const VARINT = 0;
 const FIXED_64 = 1;
 const DELIMITED = 2;
 /** No valid body is this deep, but the store does not validate bodies. */
 const DEPTH_MAX = 16;
-const CONTENT = buildNesting(ContentSchema, new Map());
+const nestings = new Map<DescMessage, Nesting>();
 
-function buildNesting(type: DescMessage, built: Map<DescMessage, Nesting>): Nesting {
+function getNesting(type: DescMessage): Nesting {
+  const known = nestings.get(type);
+  if (known !== undefined) return known;
   const nesting: Nesting = [];
-  built.set(type, nesting);
+  nestings.set(type, nesting);
   for (const { number, message } of type.fields)
-    if (message !== undefined) nesting[number] = built.get(message) ?? buildNesting(message, built);
+    if (message !== undefined) nesting[number] = getNesting(message);
   return nesting;
 }
 
-export function countContentElements(body: Uint8Array): number {
+export function countElements(type: DescMessage, body: Uint8Array): number {
   let at = 0;
   const readVarint = (): number => {
     let value = 0;
@@ -47,5 +51,5 @@ export function countContentElements(body: Uint8Array): number {
     }
     return count;
   };
-  return countFields(CONTENT, body.length, 0);
+  return countFields(getNesting(type), body.length, 0);
 }
