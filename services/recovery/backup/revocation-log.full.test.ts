@@ -48,7 +48,6 @@ describe('the revocation log', () => {
   /** Runs before each write to a destination. */
   let beforeWrite: () => Promise<void>;
   let written: string[];
-  let writeTimesMs: number[];
   const copiers: RevocationCopier[] = [];
 
   class ObservedStorage extends DirectoryStorage {
@@ -56,7 +55,6 @@ describe('the revocation log', () => {
       await beforeWrite();
       await super.write(name, bytes);
       written.push(name);
-      writeTimesMs.push(time.nowMs());
     }
   }
 
@@ -136,12 +134,7 @@ describe('the revocation log', () => {
       update revocation_span set starts_at = now() - interval '100 days', complete_until = null`);
     root = mkdtempSync(join(tmpdir(), 'parley-revocations-'));
     time = new VirtualTime(Date.now());
-    [waitForFollower, beforeWrite, written, writeTimesMs] = [
-      async () => {},
-      async () => {},
-      [],
-      [],
-    ];
+    [waitForFollower, beforeWrite, written] = [async () => {}, async () => {}, []];
     const database = (): typeof identity.stores.database => identity.stores.database;
     // Skipping time must not make the probe look slow, because it would then wake every job.
     const timers = {
@@ -243,13 +236,22 @@ describe('the revocation log', () => {
         listFiles(),
       );
       assert.equal(files.length, 4);
-      // Cloudflare R2 rejects a second write to a key within a second.
-      const headsMs = writeTimesMs.filter((_, i) => written[i]?.includes('heads'));
-      assert.ok(
-        headsMs.every((ms, i) => ms - (headsMs[i - 1] ?? 0) >= 1000),
-        String(headsMs),
-      );
     });
+
+  it('writes the head once for a backlog, because Cloudflare R2 limits the writes to a key', async () => {
+    const entries = Array.from({ length: 2500 }, (_, i) => createEntry(`e${i}`));
+    await inSession((session) => appendRevocations(session, entries));
+    const copier = startCopier();
+    const isWritten = async (): Promise<boolean> => {
+      time.skip(0);
+      return (await copier.getStatus()).completeUntilMs > 0;
+    };
+    await waitFor(isWritten, 'the backlog');
+    assert.deepEqual(
+      written.map((name) => name.includes('heads')),
+      [false, false, false, true],
+    );
+  });
 
   it('copies account entries while the follower is behind, without claiming to be complete', async () => {
     const copier = startCopier();
