@@ -25,9 +25,9 @@ export function ThreadsView(): ReactNode {
   const hasCards = useLayout() === 'workspace';
   const [count, setCount] = useState(hasCards ? CARDS_AT_ONCE : Infinity);
   const [replyingIn, setReplyingIn] = useState<string>();
-  const hasHidden = count < (threads?.length ?? 0);
   // Newer threads must not hide the unread ones that the badge counts.
   const unread = new Set(threads?.filter(({ summary }) => summary.unreadCount).slice(0, count));
+  const hasHidden = threads?.slice(count).some((thread) => !unread.has(thread)) === true;
   const showMore = (): void => {
     setCount(count + CARDS_AT_ONCE);
     if (!hasHidden || failed) list.more();
