@@ -27,7 +27,8 @@ const END = Number.MAX_SAFE_INTEGER;
 type Position = Partial<Record<'before' | 'after' | 'around', Sequence>>;
 
 interface ThreadHooks {
-  onSummary(summary: ThreadSummary): void;
+  /** `lacksUnread` is true if a load has failed and the window has only some of the unread replies. */
+  onSummary(summary: ThreadSummary, lacksUnread: boolean): void;
   markRead(sequence: Sequence): void;
   /** Keeps the read marker from being reported, or releases it. */
   holdRead(isHeld: boolean): void;
@@ -104,6 +105,10 @@ export class ThreadTimeline implements AttachedTimeline {
     return this.#load('jump', async () => {
       if (this.#messages.size === 0) await this.reload();
       const target = await this.#locate(place);
+      // Offline, the cached summary places the divider. Opening at the end would mark the replies above as read.
+      const cached = this.#messages.get(this.threadRoot)?.thread;
+      if (place === 'first-unread' && cached?.unreadCount && !context.isReady())
+        this.#newFrom = Math.max(cached.readThrough ?? 0, this.threadRoot) + 1;
       const page = await this.#fetch(target === undefined ? {} : { around: target });
       const { unreadCount, readThrough = 0 } = page.root.thread ?? {};
       const span = this.#toWindow(page);
@@ -163,7 +168,13 @@ export class ThreadTimeline implements AttachedTimeline {
 
   refresh(): void {
     if (this.#isClosed) return;
-    this.#hooks.onSummary(this.#messages.get(this.threadRoot)?.thread ?? {});
+    const summary = this.#messages.get(this.threadRoot)?.thread ?? {};
+    const { readThrough = 0, unreadCount = 0 } = summary;
+    const isUnread = ({ sequence }: Message): boolean =>
+      sequence > Math.max(readThrough, this.threadRoot);
+    const lacksUnread =
+      this.#failure !== undefined && this.#listWindow().filter(isUnread).length < unreadCount;
+    this.#hooks.onSummary(summary, lacksUnread);
     this.#state.set(this.#compute());
     this.#fetchMissedReplies();
     this.#skipInvalidReplies();

@@ -75,6 +75,29 @@ describe('a thread that is read from the cache while it loads', () => {
     });
 });
 
+describe('a thread that is read and closed offline', () => {
+  for (const [unreadCount, outcome, expected] of [
+    [1, 'becomes read if every unread reply was cached', 1],
+    [2, 'stays unread if an unread reply was not cached', 0],
+  ] as const)
+    it(outcome, async () => {
+      const { profile, server, thread, updates, pushSummary } = await startWithReply();
+      pushSummary({ ...UNREAD, replyCount: unreadCount, unreadCount });
+      await profile.advance(300);
+      server.isUp = false;
+      server.cut();
+      await profile.advance(300);
+      const timeline = thread.timeline('first-unread');
+      await profile.advance(300);
+      assert.deepEqual([getTexts(timeline), timeline.get().newFrom], [['root', 'reply'], 2]);
+      thread.markRead(2);
+      timeline.close();
+      server.isUp = true;
+      await profile.advance(60_000);
+      assert.equal(updates.length, expected);
+    });
+});
+
 describe('a thread whose messages the user has all hidden', () => {
   it('is empty, and not waiting for older rows', async () => {
     const { profile, client, thread } = await startWithReply();

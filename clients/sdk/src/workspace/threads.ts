@@ -56,7 +56,7 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
     },
     timeline: (at = 'latest', options = {}) => {
       const timeline = new ThreadTimeline(parent, root, {
-        onSummary: (summary) => state.setSummary(summary),
+        onSummary: (summary, lacksUnread) => state.setSummary(summary, lacksUnread),
         markRead: (sequence) => state.markRead(sequence),
         holdRead: (isHeld) => state.holdRead(isHeld),
         onOnline: () => state.reportRead(),
@@ -128,13 +128,15 @@ class ThreadState {
   #read: Sequence = 0;
   #reported: Sequence = 0;
   #isHeld = false;
+  #lacksUnread = false;
 
   constructor(parent: LiveConversation, root: Sequence) {
     this.#parent = parent;
     this.#root = root;
   }
 
-  setSummary(summary: ThreadSummary): void {
+  setSummary(summary: ThreadSummary, lacksUnread = false): void {
+    this.#lacksUnread = lacksUnread;
     const wasFollowing = this.summary.get().following;
     this.summary.set(summary);
     if (!wasFollowing) this.reportRead();
@@ -150,11 +152,15 @@ class ThreadState {
     this.reportRead();
   }
 
-  /** Only followers have a read marker. Checking an encrypted marker needs a connection, so that marker waits for one. */
+  /**
+   * Only followers have a read marker. A marker waits for a connection if it is encrypted, because it has to be checked,
+   * or if it could cover unread replies that the device could not load.
+   */
   reportRead(): void {
     const { following, readThrough = 0 } = this.summary.get();
     const { context, id, info } = this.#parent;
-    if (!following || this.#isHeld || (info.get().encrypted && !context.isReady())) return;
+    const needsConnection = info.get().encrypted || this.#lacksUnread;
+    if (!following || this.#isHeld || (needsConnection && !context.isReady())) return;
     const after = Math.max(this.#root, this.#reported, readThrough);
     const through = this.#read;
     if (through <= after) return;
