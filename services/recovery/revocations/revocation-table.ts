@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { UserId } from '../../../core/ids.ts';
 import type { DatabaseSession, Row } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
+import { omitRefreshes } from './accounts/queued-changes.ts';
 import type { NewRevocation, Revocation } from './contract.ts';
 
 const ID_DIGITS = 16;
@@ -50,7 +51,7 @@ export async function saveRevocations(
 ): Promise<void> {
   const text = `${INSERT} on conflict (revocation_id) do update set is_undone = true, copy_order = null
     where excluded.is_undone and not r.is_undone`;
-  await insertAll(session, text, entries);
+  await insertAll(session, text, omitRefreshes(entries));
   // The destination keeps the secrets of an erased user until its files expire.
   await session.run(`update revocations r set secrets = null from users u
     where u.user_id = r.user_id and u.kind = 'deleted' and r.secrets is not null`);

@@ -617,6 +617,31 @@ describe('accounts and files in backups and restores', () => {
       await assert.rejects(refresh(bobs), { reason: 'TOKEN_INVALID' });
     });
 
+    it('keeps refreshes queued until the earlier ones are copied', async () => {
+      let ana = await signUp('ana');
+      const countAfterRefresh = async (copied: number): Promise<number> => {
+        ana = await refresh(ana);
+        await runSession((session) => logQueuedChanges(session, copied));
+        await sql('update revocations set copy_order = 5 where copy_order is null');
+        return select(await readLog(), 'session.refreshed').length;
+      };
+      assert.equal(await countAfterRefresh(0), 1);
+      assert.equal(await countAfterRefresh(4), 1, 'the destination rejected the write');
+      assert.deepEqual(await sql('select count(*)::int from refreshed_sessions'), [1]);
+      assert.equal(await countAfterRefresh(5), 2);
+    });
+
+    it('saves only the undone refreshes, without their sessions', async () => {
+      await refresh(await signUp('ana'));
+      const [entry] = select(await readCopiedLog(), 'session.refreshed');
+      assert.ok(entry);
+      await sql('delete from revocations');
+      const undone = { ...entry, id: 'undone', isUndone: true };
+      await runSession((session) => saveRevocations(session, [entry, undone]));
+      const saved = (await readLog()).map(({ id, detail, isUndone }) => [id, detail, isUndone]);
+      assert.deepEqual(saved, [['undone', {}, true]]);
+    });
+
     it('removes queued changes from the table an hour after they were copied', async () => {
       await refresh(await signUp('ana'));
       await readCopiedLog();

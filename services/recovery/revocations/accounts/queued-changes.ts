@@ -25,9 +25,15 @@ const COPIED_KEPT_MS = 60 * MINUTE;
 const PRUNED_AT_ONCE = 5_000;
 
 /** A locked row is being replaced, and stays queued. */
-const buildTake = (table: string, limit: number): string =>
-  `delete from ${table} where ctid = any(array(select ctid from ${table} limit ${limit} for update skip locked)) returning *`;
-const LOG_REFRESHES = `with taken as (${buildTake('refreshed_sessions', REFRESHES_AT_ONCE)}),
+const buildTake = (table: string, limit: number, condition = 'true'): string =>
+  `delete from ${table} where ctid = any(array(select ctid from ${table} where ${condition}
+    limit ${limit} for update skip locked)) returning *`;
+/**
+ * The queue has one row per session, so refreshes stay there while the caller has earlier ones to copy. Otherwise, each
+ * failed write would add an entry, and nodes with different destinations would keep waking each other.
+ */
+const IS_COPIED = `not exists (select from revocations where kind = '${REFRESHED}' and (copy_order is null or copy_order > $1))`;
+const LOG_REFRESHES = `with taken as (${buildTake('refreshed_sessions', REFRESHES_AT_ONCE, IS_COPIED)}),
   logged as (insert into revocations (source, kind, subject, detail)
     select 'accounts', '${REFRESHED}', '{}',
       jsonb_build_object('sessions', jsonb_agg(jsonb_build_array(session_id, refresh_count, key_generation)))
@@ -58,7 +64,7 @@ export function describeQueuedKind(kind: string): RevocationDescription | undefi
 
 /** The caller has copied the entries up to the order `copied`. Returns true if more changes may be queued. */
 export async function logQueuedChanges(session: DatabaseSession, copied: number): Promise<boolean> {
-  const [refreshes] = await session.run(LOG_REFRESHES);
+  const [refreshes] = await session.run(LOG_REFRESHES, [copied]);
   const [accounts] = await session.run(LOG_ACCOUNTS);
   await session.run(PRUNE_COPIED, [copied]);
   return (
@@ -77,6 +83,17 @@ export async function pruneQueues(session: DatabaseSession, keptMs: number): Pro
     hasMore ||= pruned.length === PRUNED_AT_ONCE;
   }
   return hasMore;
+}
+
+/**
+ * Returns the entries that a restored table needs. A day of refreshes can exceed the size limit of a statement, and the
+ * destination keeps them for the next restore. An undone entry needs only its ID.
+ */
+export function omitRefreshes(entries: readonly Revocation[]): Revocation[] {
+  return entries.flatMap((entry) => {
+    if (entry.kind !== REFRESHED) return entry;
+    return entry.isUndone ? { ...entry, detail: {} } : [];
+  });
 }
 
 /** Raises each session's token number and key generation, so that the tokens that were replaced stay invalid. */
