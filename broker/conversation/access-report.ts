@@ -40,7 +40,7 @@ export const ACCESS_BY_COMMAND: Readonly<Record<keyof typeof COMMAND_KIND, Decis
   closeConversation: true,
   setMyState: PRIVATE,
   setBlock: 'the accounts database logs the block',
-  trim: 'expiry, retention and erasure run again after a restore, and other trims request a report',
+  trim: 'expiry and erasure run again after a restore, and other trims request a report',
   hideMessage: PRIVATE,
   createInvite: 'it replaces only an invitation that has ended',
   revokeInvite: true,

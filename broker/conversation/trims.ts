@@ -28,9 +28,13 @@ export function applyTrim(context: ApplyContext, command: TrimCommand): ApplyRes
   if (!context.live.isCreated) return reject(context, unknownConversationError());
   const { header } = context.live;
   if (isErasing(header)) return eraseNextRows(context);
-  if (!command.deletes)
-    return header.isDeleted ? noopResult(context) : trimThrough(context, command.through);
   const { from: sequence, dueMs } = command;
+  if (!command.deletes) {
+    if (header.isDeleted) return noopResult(context);
+    if (command.through > 0 || dueMs === 0) return trimThrough(context, command.through);
+    const trimmed = { through: sequence, sentByMs: dueMs, firstKept: header.firstKept };
+    return { ...noopResult(context), access: [{ kind: 'history.trimmed', trimmed }] };
+  }
   const deleted = deleteOne(context, sequence);
   const isReported = command.through === 0 && deleted.overlay !== undefined;
   const applied = isReported ? reportDeletion(context, deleted) : deleted;

@@ -34,6 +34,7 @@ export type AccessKind =
   | 'invite.revoked'
   | 'invite.used_up'
   | 'message.deleted'
+  | 'history.trimmed'
   | 'conversation.deleted'
   | 'conversation.closed'
   | 'conversation.made_private'
@@ -48,6 +49,15 @@ export interface MessageIdentity {
   readonly clientMessageId: string;
 }
 
+/** No message up to `through` is stored any longer. */
+export interface TrimmedHistory {
+  readonly through: number;
+  /** The messages were sent by this time. A restore reuses their sequence numbers for later ones. */
+  readonly sentByMs: number;
+  /** The earlier rows were removed in bulk. */
+  readonly firstKept: number;
+}
+
 /** One command's effect on one user, invitation or message, or on the conversation. Absent fields did not change. */
 export interface AccessChange {
   readonly kind: AccessKind;
@@ -55,6 +65,7 @@ export interface AccessChange {
   readonly userId?: string;
   readonly inviteId?: string;
   readonly message?: MessageIdentity;
+  readonly trimmed?: TrimmedHistory;
   /** A user's first membership is not reported, because it cancels nothing. */
   readonly membership?: 'left' | 'removed' | 'returned';
   /** Whether a user who returned can read the earlier messages. */

@@ -287,7 +287,10 @@ export interface TrimCommand extends CommandHeader {
   /** If true, a single message is deleted. Otherwise all rows up to and including `through` are removed. */
   readonly deletes: boolean;
   readonly from: number;
-  /** For a single message, 0 requests an entry in the revocation log. */
+  /**
+   * 0 requests an entry in the revocation log. Without `deletes`, nothing is then removed, and the entry records that
+   * retention has deleted the messages up to `from`, which were sent by `dueMs`.
+   */
   readonly through: number;
   /** The message's due time in the expiry index, or 0 if it is not in the index. */
   readonly dueMs: number;

@@ -75,14 +75,36 @@ export class RetentionScanner {
     }
   }
 
-  /** Rows that all members have read are trimmed in bulk. The rest are deleted one message at a time. */
+  /** Ends with one entry in the revocation log, because the period may be longer by the time of a restore. */
   async *#scanHistory(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
     const { reads } = this.#options;
     const keeping = (await reads.loadConversation(raw))?.keeping ?? EVERYWHERE;
     const keptMs = getRetentionMs(keeping, this.#options.limits.historyMs);
     if (keptMs === 0 || keptMs > nowMs) return;
-    const last = await reads.findSequenceAt(raw, nowMs - keptMs);
-    const view = await reads.loadConversation(raw);
+    const sentByMs = nowMs - keptMs;
+    const last = await reads.findSequenceAt(raw, sentByMs);
+    let first: number | undefined;
+    for await (const trims of this.#scanThrough(raw, last)) {
+      first ??= trims[0]?.from;
+      yield trims;
+    }
+    if (first === undefined) return;
+    const gone = (await this.#findStoredMessage(raw, first, last)) - 1;
+    if (gone >= first)
+      yield [{ conversation: raw, deletes: false, from: gone, through: 0, dueMs: sentByMs }];
+  }
+
+  /** Returns the first message in the range whose trim was rejected or lost, or `last + 1` if there is none. */
+  async #findStoredMessage(raw: Uint8Array, first: number, last: number): Promise<number> {
+    const { firstKept = 0 } = (await this.#options.reads.loadConversation(raw)) ?? {};
+    for await (const [stored] of this.#scanRows(raw, Math.max(first, firstKept), last, () => true))
+      if (stored !== undefined) return stored.from;
+    return last + 1;
+  }
+
+  /** Rows that all members have read are trimmed in bulk. The rest are deleted one message at a time. */
+  async *#scanThrough(raw: Uint8Array, last: number): AsyncGenerator<readonly Trim[]> {
+    const view = await this.#options.reads.loadConversation(raw);
     if (view === undefined) return;
     const readByAll = Math.min(last, ...listMarkers(view).map(({ read }) => read));
     const { firstKept } = view;

@@ -28,6 +28,7 @@ const DESCRIPTIONS: Readonly<Record<AccessKind, RevocationDescription>> = {
   'invite.revoked': ends('invite link revoked'),
   'invite.used_up': ends('invite link used up'),
   'message.deleted': ends('message deleted'),
+  'history.trimmed': ends('messages deleted by retention'),
   'conversation.deleted': ends('conversation deleted'),
   'conversation.closed': ends('conversation closed'),
   'conversation.made_private': ends('channel made private'),
@@ -65,23 +66,27 @@ export function listCleanupEntries(
 /** A restore reuses log indexes, but only in a new epoch. */
 export function toRevocations(record: AccessRecord): NewRevocation[] {
   const { conversationId, createTimeMs, applicationId, epoch, index, timeMs } = record;
-  return record.changes.map(({ kind, userId, inviteId, message, rules, ...detail }, i) => ({
-    key: `${epoch} ${conversationId} ${index} ${i}`,
-    ...{ source: 'conversations', kind, timeMs },
-    subject: {
-      conversationId,
-      ...(userId !== undefined && { userId }),
-      ...(inviteId !== undefined && { inviteId }),
-      ...(message && { sequence: String(message.sequence) }),
-    },
-    detail: {
-      ...detail,
-      createTimeMs,
-      ...(applicationId !== undefined && { applicationId }),
-      ...(message && { message: { ...message } }),
-      ...(rules && { rules }),
-    },
-  }));
+  return record.changes.map(
+    ({ kind, userId, inviteId, message, trimmed, rules, ...detail }, i) => ({
+      key: `${epoch} ${conversationId} ${index} ${i}`,
+      ...{ source: 'conversations', kind, timeMs },
+      subject: {
+        conversationId,
+        ...(userId !== undefined && { userId }),
+        ...(inviteId !== undefined && { inviteId }),
+        ...(message && { sequence: String(message.sequence) }),
+        ...(trimmed && { sequence: String(trimmed.through) }),
+      },
+      detail: {
+        ...detail,
+        createTimeMs,
+        ...(applicationId !== undefined && { applicationId }),
+        ...(message && { message: { ...message } }),
+        ...(trimmed && { trimmed: { ...trimmed } }),
+        ...(rules && { rules }),
+      },
+    }),
+  );
 }
 
 export function toConversationEntry(revocation: Revocation): ConversationEntry {

@@ -12,10 +12,10 @@ import {
   type ConversationEntry,
 } from './conversation-entries.ts';
 import { planReplay, planRestrictions, type PlannedStep } from './replay-plan.ts';
+import { replayTrims, type TrimTarget } from './replay-trims.ts';
 
 export interface ReplayTarget {
-  readonly broker: {
-    propose(command: Uint8Array): Promise<{ readonly replayed: boolean }>;
+  readonly broker: TrimTarget & {
     readDetails(key: Uint8Array): Promise<{
       readonly conversation?: { readonly name: string; readonly updateTimeMs: number } | undefined;
     }>;
@@ -96,6 +96,21 @@ class ConversationReplay {
     for (const phase of phases)
       for (const steps of splitIntoChunks(phase, STEPS_AT_ONCE))
         await Promise.all(steps.map((step) => this.#runStep(step)));
+    // The newest entry of a conversation covers the earlier ones.
+    const trims = entries.filter(({ trimmed }) => trimmed !== undefined);
+    for (const entry of new Map(trims.map((one) => [one.createTimeMs, one])).values())
+      await this.#trim(entry);
+  }
+
+  async #trim(entry: ConversationEntry): Promise<void> {
+    if (this.#failure !== undefined) return this.#fail(entry, this.#failure);
+    try {
+      if (await replayTrims(this.#target.broker, this.#key, entry))
+        this.#result.outcomes.set(entry.id, 'applied');
+    } catch (error) {
+      if (!(error instanceof ParleyError)) throw error;
+      this.#fail(entry, error.message);
+    }
   }
 
   /** Records the name, and returns the time of the last row, or undefined if the restored state lacks the conversation. */

@@ -78,6 +78,7 @@ export class LoggingShard extends Shard {
         const { name, lastTimeMs } = this.view(key);
         return { conversation: { name, updateTimeMs: lastTimeMs } };
       },
+      journal: { readState: () => assert.fail('replay-trims.test.ts uses a whole store') },
     };
     return { broker, isLocal: () => true };
   }
