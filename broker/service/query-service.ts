@@ -2,11 +2,11 @@
  * Handles gateway queries: public API reads and the store's part of Resume (link.proto). Every read waits for its
  * shard's read index, so that it sees everything committed before the request.
  */
-import { isZero } from '../../core/bytes.ts';
+import { isZero, sameBytes } from '../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
-import { QUERY, type QueryMethod, type QueryNumber } from '../../core/wire/query.ts';
+import { AS_STORED, QUERY, type QueryMethod, type QueryNumber } from '../../core/wire/query.ts';
 import { getCodec, type Codec, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
@@ -83,8 +83,7 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
           log.error('a query failed', { method: query.method, cause: String(error.cause) });
         reply.error(error);
       };
-      // Internal services, such as backups and held exports, read what is stored.
-      const metered = reads.forQuery({ hidesOverdue: !isZero(query.caller) });
+      const metered = reads.forQuery({ hidesOverdue: !readsStored(query) });
       service.handle(query, metered).then(({ encode, index }) => {
         let response: Uint8Array;
         try {
@@ -98,6 +97,11 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
       }, failed);
     },
   };
+}
+
+/** Copies of the state, such as a backup's checksums, and jobs that request it read overdue messages. Nobody else does. */
+function readsStored({ method, caller, device }: Query): boolean {
+  return isZero(caller) && (method === QUERY['Link.Standing'] || sameBytes(device, AS_STORED));
 }
 
 function createReads(

@@ -3,10 +3,15 @@ import { describe, it } from 'mocha';
 import { encodeCommand } from '../../core/commands/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/commands/command.ts';
 import { encodeId, groupConversationRaw } from '../../core/ids.ts';
+import { AS_STORED } from '../../core/wire/query.ts';
 import { RECORD } from '../../core/wire/record.ts';
 import { BODY_KIND, RowView } from '../../core/commands/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import {
+  SentAnswerSchema,
+  SentQuerySchema,
+} from '../../proto/gen/parley/broker/v1/privacy_link_pb.ts';
 import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import * as sync from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
@@ -25,6 +30,7 @@ const LIST = {
   request: messages.ListMessagesRequestSchema,
   response: messages.ListMessagesResponseSchema,
 } as const;
+const SENT = { method: 'Link.Sent', request: SentQuerySchema, response: SentAnswerSchema } as const;
 const ROWS = {
   method: 'Messages.ListRows',
   request: messages.ListRowsRequestSchema,
@@ -128,14 +134,15 @@ describe('an edit of a message sent before a member joined', () => {
 });
 
 describe('messages whose life ended while the store was stopped', () => {
-  it('are hidden from users from the first request, and from services once they are deleted', async () => {
+  it('are hidden from the first request, except from jobs that request what is stored', async () => {
     const node = await TestNode.create({ limits: { historyMs: 3_600_000 } });
     const send = async (n: number, text: string, more: object = {}): Promise<void> => {
       const body = contents.encode({ message: { text: { body: text } } });
       node.connectGateway().command(buildMessage(n, { to: GROUP, body, ...more }));
       await node.time.settle();
     };
-    const listTexts = async (user: Uint8Array): Promise<string[]> => {
+    const job = { user: NO_ID, device: AS_STORED };
+    const listTexts = async (user: Uint8Array | typeof job): Promise<string[]> => {
       const listed = await queryStore(node, user, LIST, { conversationId });
       const { rows } = await queryStore(node, user, ROWS, { conversationId });
       const text = JSON.stringify([listed, rows], (_, value: unknown) =>
@@ -155,9 +162,15 @@ describe('messages whose life ended while the store was stopped', () => {
 
     node.time.wallOffsetMs += 1_900_000;
     await node.restart();
-    assert.deepEqual(await listTexts(BO), ['fresh']);
-    assert.deepEqual(await listTexts(NO_ID), ['old', 'timed', 'edited', 'fresh']);
+    for (const user of [BO, NO_ID, { ...job, user: BO }])
+      assert.deepEqual(await listTexts(user), ['fresh']);
+    const countSent = async (user: Uint8Array | typeof job): Promise<number> => {
+      const sent = await queryStore(node, user, SENT, { conversation: GROUP, sender: ANA });
+      return sent.messages.filter(({ content }) => content?.message).length;
+    };
+    assert.deepEqual([await countSent(NO_ID), await countSent(job)], [1, 3]);
+    assert.deepEqual(await listTexts(job), ['old', 'timed', 'edited', 'fresh']);
     await advanceTime(node, 75_000);
-    for (const user of [BO, NO_ID]) assert.deepEqual(await listTexts(user), ['fresh']);
+    for (const user of [BO, job]) assert.deepEqual(await listTexts(user), ['fresh']);
   });
 });

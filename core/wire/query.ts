@@ -71,6 +71,12 @@ export type QueryNumber = (typeof QUERY)[QueryMethod];
 
 export const QUERY_HEADER_BYTES = 32;
 
+/**
+ * As the device of a query without a user, requests the overdue messages that the store has not deleted yet. It is not
+ * a field, because a store rejects fields that its version does not know.
+ */
+export const AS_STORED: Uint8Array = new Uint8Array(16).fill(0xff);
+
 /** Whether the method's result advances a connection's position. Such a result must not overtake a feed. */
 export function advancesSyncPosition(method: number): boolean {
   return method === QUERY['Link.Changed'] || method === QUERY['Link.CatchUp'];

@@ -3,7 +3,7 @@ import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/commands/command.ts';
 import { ParleyError, ignoreReason } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
-import { LOGGED_ALL_ROWS, QUERY, type QueryMethod } from '../../core/wire/query.ts';
+import { AS_STORED, LOGGED_ALL_ROWS, QUERY, type QueryMethod } from '../../core/wire/query.ts';
 import { countShards, listShardBatches, type ShardCount } from '../../core/shard-count.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
@@ -74,6 +74,15 @@ export class BrokerClient {
     return this.queryAs({ method, key, request, caller: { user, device: NO_ID } });
   }
 
+  /** Also reads the overdue messages that the store has not deleted yet. */
+  queryStored<M extends QueryMethod>(
+    method: M,
+    key: Uint8Array,
+    request: Query<M>['request'],
+  ): Promise<QueryResponse<M>> {
+    return this.queryAs({ method, key, request, caller: { user: NO_ID, device: AS_STORED } });
+  }
+
   async queryAs<M extends QueryMethod>(query: BrokerQuery<M>): Promise<QueryResponse<M>> {
     // Decode outside the callback: data written by a newer node may be unreadable here, and that is not a Link
     // failure.
@@ -96,12 +105,12 @@ export class BrokerClient {
     );
   }
 
-  /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
+  /** Reads pages of a conversation as seen by a given user, or whole for `NO_ID`. Without a user, they also have overdue messages. */
   get pages(): ConversationPages {
     return {
-      messages: this.#createQuery('Messages.List'),
-      rows: this.#createQuery('Messages.ListRows'),
-      reactions: this.#createQuery('Messages.ListReactions'),
+      messages: this.#createPageQuery('Messages.List'),
+      rows: this.#createPageQuery('Messages.ListRows'),
+      reactions: this.#createPageQuery('Messages.ListReactions'),
     };
   }
 
@@ -228,7 +237,10 @@ export class BrokerClient {
   /** Yields the rows that were trimmed, without their content. */
   async *listTrimmedRows(conversation: Uint8Array, after: number): AsyncGenerator<Plain<Row>> {
     for (let above = after; ;) {
-      const { rows } = await this.query('Link.Trimmed', conversation, { conversation, above });
+      const { rows } = await this.queryStored('Link.Trimmed', conversation, {
+        conversation,
+        above,
+      });
       yield* rows;
       const last = rows.at(-1);
       if (last === undefined) return;
@@ -241,7 +253,11 @@ export class BrokerClient {
     return {
       readChanges: (shard, after) => journal.readChanges(shard, after),
       readLog: (shard, after) =>
-        this.query('Link.Logged', getSettingsKey(shard), { shard, after, kinds: LOGGED_ALL_ROWS }),
+        this.queryStored('Link.Logged', getSettingsKey(shard), {
+          shard,
+          after,
+          kinds: LOGGED_ALL_ROWS,
+        }),
       readChanged: this.#createQuery('Link.Changed'),
       readTail: this.#createQuery('Link.Tail'),
       getShardCount: () => this.#stores.shardCount,
@@ -272,7 +288,7 @@ export class BrokerClient {
       getConversation: (raw, user) =>
         this.query('Conversations.Get', raw, { conversationId: encodeId('cnv', raw) }, user),
       getRow: async (raw, sequence) =>
-        (await this.pages.messages(raw, { conversationId: encodeId('cnv', raw), sequence }))
+        (await this.query('Messages.List', raw, { conversationId: encodeId('cnv', raw), sequence }))
           .messages[0],
       getShard: (conversation) => getSlot(conversation) % countShards(shards),
       listConversations: (user) => this.listOpenConversations(user),
@@ -292,6 +308,11 @@ export class BrokerClient {
   #createQuery<M extends QueryMethod>(method: M) {
     return (key: Uint8Array, request: Query<M>['request'], user?: Uint8Array) =>
       this.query(method, key, request, user);
+  }
+
+  #createPageQuery<M extends QueryMethod>(method: M) {
+    return (key: Uint8Array, request: Query<M>['request'], user?: Uint8Array) =>
+      user ? this.query(method, key, request, user) : this.queryStored(method, key, request);
   }
 
   #request<T>(send: (done: (outcome: T | ParleyError) => void) => void): Promise<T> {

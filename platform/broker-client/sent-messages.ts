@@ -7,14 +7,18 @@ import type { BrokerClient } from './broker-client.ts';
 
 const PAGE = 200;
 
+interface SentOptions {
+  readonly userId: string;
+  readonly deletedSinceMs?: number | undefined;
+  /** Includes the overdue messages that the store has not deleted yet. */
+  readonly withOverdue?: boolean;
+}
+
 /** Yields the pages of Link.Sent. */
 export async function* listSentMessages(
   broker: BrokerClient,
   conversation: Uint8Array,
-  {
-    userId,
-    deletedSinceMs,
-  }: { readonly userId: string; readonly deletedSinceMs?: number | undefined },
+  { userId, deletedSinceMs, withOverdue = false }: SentOptions,
 ): AsyncGenerator<Plain<SentAnswer>> {
   const sender = parseId('usr', userId, 'userId');
   const readUnfiltered = async (after: number): Promise<Plain<SentAnswer>> => {
@@ -25,11 +29,13 @@ export async function* listSentMessages(
   };
   let after = 0;
   do {
+    const request = { conversation, sender, after, deletedSinceMs };
+    const sent = withOverdue
+      ? broker.queryStored('Link.Sent', conversation, request)
+      : broker.query('Link.Sent', conversation, request);
     // During a rolling upgrade, the shard's leader may not know the query.
     const page: Plain<SentAnswer> =
-      (await broker
-        .query('Link.Sent', conversation, { conversation, sender, after, deletedSinceMs })
-        .catch(ignoreReason('PROTOCOL_UNSUPPORTED'))) ?? (await readUnfiltered(after));
+      (await sent.catch(ignoreReason('PROTOCOL_UNSUPPORTED'))) ?? (await readUnfiltered(after));
     yield page;
     after = page.nextAfter;
   } while (after > 0);

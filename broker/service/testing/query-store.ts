@@ -7,6 +7,7 @@ import { QUERY, type QueryMethod } from '../../../core/wire/query.ts';
 import { getCodec, type Plain, type Sparse } from '../../../proto/codec.ts';
 import type { TestNode } from '../../runtime/testing/test-node.ts';
 import { createQueryHandler } from '../query-service.ts';
+import type { Caller } from '../read-context.ts';
 
 export interface QueryDescriptor<Req extends Message, Res extends Message> {
   readonly method: QueryMethod;
@@ -17,17 +18,18 @@ export interface QueryDescriptor<Req extends Message, Res extends Message> {
 /** Rejects with the store's error. */
 export function queryStore<Req extends Message, Res extends Message>(
   node: TestNode,
-  user: Uint8Array,
+  caller: Uint8Array | Caller,
   form: QueryDescriptor<Req, Res>,
   request: Sparse<Req>,
 ): Promise<Plain<Res>> {
+  const { user, device } = 'user' in caller ? caller : { user: caller, device: new Uint8Array(16) };
   const handler = createQueryHandler(node.store.reads, NOOP_LOGGER, node.time);
   const answer = new Promise<Plain<Res>>((resolve, reject) =>
     handler.query(
       {
         method: QUERY[form.method],
         caller: user,
-        device: new Uint8Array(16),
+        device,
         request: getCodec(form.request).encode(request),
       },
       {

@@ -226,7 +226,7 @@ export async function deleteMessagesOf(
     await options?.onDelete(message);
   };
   let count = 0;
-  const wanted = { userId, deletedSinceMs: options?.deletedSinceMs };
+  const wanted = { userId, deletedSinceMs: options?.deletedSinceMs, withOverdue: true };
   for await (const { messages, deletedCount } of listSentMessages(broker, key, wanted)) {
     const own = messages.filter(isContent);
     for (let at = 0; at < own.length; at += COMMANDS_AT_ONCE)

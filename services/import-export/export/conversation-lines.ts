@@ -1,4 +1,5 @@
 /** Converts a conversation to export lines (services/import-export/formats/native-format.ts), page by page. */
+import { NO_ID } from '../../../core/commands/command.ts';
 import { text, utf8 } from '../../../core/bytes.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { REMINDER_KEY_PREFIX } from '../../../core/rules/conversation-owner.ts';
@@ -33,6 +34,8 @@ export interface ExportedConversation {
   readonly raw: Uint8Array;
   readonly reader: Uint8Array | undefined;
   readonly owner: OwningApplication | undefined;
+  /** True in the export of a legal hold, which includes the overdue messages that are still stored. */
+  readonly hasHold?: boolean;
 }
 
 const TRUE_BY_DEFAULT: ReadonlySet<string> = new Set(['membersCanPin', 'membersCanSetTopic']);
@@ -44,7 +47,7 @@ const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 /** Yields the parts of the conversation that `reader` can see, or the whole conversation if there is no reader. */
 export async function* exportConversation(
   broker: BrokerClient,
-  { raw, reader, owner }: ExportedConversation,
+  { raw, reader, owner, hasHold = false }: ExportedConversation,
   named: ExportReferences,
 ): AsyncGenerator<string> {
   const conversationId = encodeId('cnv', raw);
@@ -95,10 +98,13 @@ export async function* exportConversation(
     members,
     ...(kind === 'group' && (await describeGroup(broker, { raw, reader, channel }, named))),
   });
-  const { pages } = broker;
   for (let after = 0; ;) {
     const request = { conversationId, after, limit: PAGE };
-    const { messages } = await pages.messages(raw, request, reader);
+    const { messages } = await broker.pages.messages(
+      raw,
+      request,
+      hasHold ? reader : (reader ?? NO_ID),
+    );
     const threadRoots = messages.filter(hasReplies).map(({ sequence }) => sequence);
     // Only the operator may see who follows a thread.
     const needsFollowers = reader === undefined && threadRoots.length > 0;

@@ -253,7 +253,7 @@ export class Exports {
       const hasHold = wanted.held === true && (await isOnHold(broker, raw));
       if (hasHold) heldScopes.push({ conversation: raw });
       if (owner !== 'deleted') {
-        const conversation = { raw, reader, owner };
+        const conversation = { raw, reader, owner, hasHold };
         await add(`conversations/${name}.jsonl`, exportConversation(broker, conversation, named));
         await addFiles(named, hasHold);
         if (account !== undefined) pageConversations.push(conversation);
