@@ -51,6 +51,8 @@ export const FEATURE_LEVEL = {
   unreadThreads: 13,
   /** A conversation that is not created yet can have bans and mutes, which a restore has applied. */
   restoredBans: 13,
+  /** The file store ends the links of a deleted file that it keeps. A bucket moves the object, where 0.7.0 cannot find it. */
+  endedLinks: 13,
 } as const;
 
 /**

@@ -1,5 +1,8 @@
 /** Starts the media service for uploaded files on the main thread, with the configured file store. */
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
+import { listShardBatches } from '../../core/shard-count.ts';
 import { ignoreReason } from '../../core/errors.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import type { Logger } from '../../core/monitoring/observe.ts';
@@ -43,6 +46,7 @@ interface MediaRuntimeOptions extends ServiceOptions {
 
 const SCANNER_PROBE_MS_MAX = 8_000;
 const COLLECT_MS = 60_000;
+const LINK_RETRY_MS = 10_000;
 const PIECE_SWEEP_MS = 60 * MINUTE;
 /** The pause between the batches of a backlog. */
 const BACKLOG_MS = 1_000;
@@ -73,7 +77,12 @@ export class MediaRuntime {
     });
     const tables = new MediaTables(database, names, options.declaredTables, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
-    this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
+    this.#uses = new ReferenceTracker({
+      ...shared,
+      messages: createMessageReader(broker),
+      canEndLinks: createLevelCheck(broker),
+      log,
+    });
     const { scanner, rejectsSamples } = watchScanner(config.mediaScanCommand, log);
     this.#scanner = scanner;
     const { run, isPaused } = new OutageFilter({
@@ -124,6 +133,7 @@ export class MediaRuntime {
     this.jobs = [
       new Job({ ...periodic, ...COLLECTION_JOB, firstWait: Infinity, run: collect }),
       this.#createSweepJob(options),
+      this.#createLinkJob(log),
     ];
   }
 
@@ -140,6 +150,13 @@ export class MediaRuntime {
   }
 
   readonly metrics = (): [] => [];
+
+  #createLinkJob(log: Logger): Job {
+    const run = async (job: Job): Promise<undefined> => {
+      await this.#uses.retryLinks(this.#stopping.signal, () => job.recordProgress());
+    };
+    return new Job({ ...COLLECTION_JOB, timers: REAL_TIMERS, everyMs: LINK_RETRY_MS, log, run });
+  }
 
   #createSweepJob({ database, services, log }: MediaRuntimeOptions): Job {
     const timing = { timers: REAL_TIMERS, everyMs: COLLECT_MS, firstWait: Infinity };
@@ -187,6 +204,21 @@ export function describeStore(config: Config, secret: Uint8Array): ProcessJob['s
   if (slice === undefined) return { s3Url: config.mediaS3Url.reveal(), proxy: getOutboundProxy() };
   const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   return { ...slice, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
+}
+
+/** Checks every shard, because any broker that still holds the upgrade can be rolled back. A level is never lowered. */
+function createLevelCheck(broker: BrokerClient): () => Promise<boolean> {
+  let isReached = false;
+  const hasLevel = (shard: number): Promise<true | undefined> =>
+    broker
+      .requireLevel(getSettingsKey(shard), FEATURE_LEVEL.endedLinks)
+      .then(() => true as const, ignoreReason('FEATURE_DISABLED'));
+  return async () => {
+    for (const shards of isReached ? [] : listShardBatches(broker.shardCount))
+      if ((await Promise.all(shards.map(hasLevel))).includes(undefined)) return false;
+    isReached = true;
+    return true;
+  };
 }
 
 function createMessageReader(broker: BrokerClient): MessageReader {

@@ -251,6 +251,11 @@ const SQL = {
     'media_held_in_conversation',
     'media_id in (select media_id from media_uses where conversation_id = $1)',
   ),
+  // The redundant conditions select the two partial indexes.
+  justDeleted: listStored(
+    'media_just_deleted',
+    `(held or (state = 'gone' and not held)) and state = 'gone' and deleted_at > now() - $1::interval`,
+  ),
   heldUploads: listStored(
     'media_held_uploads',
     'uploader_id in (select held_id from holds where $1::uuid is null or held_id = $1)',
@@ -586,6 +591,11 @@ export class MediaTables {
         ? [SQL.heldInConversation, encodeUuid(scope.conversation)]
         : [SQL.heldUploads, scope.userId === '' ? null : toUuid('usr', scope.userId)];
     return this.#listAll(statement, id);
+  }
+
+  /** Yields the files that their owners deleted within this time, and that are still stored. */
+  listDeletedWithin(ms: number): AsyncGenerator<MediaRow> {
+    return this.#listAll(SQL.justDeleted, `${ms} milliseconds`);
   }
 
   /** Omits deleted files, even if a hold preserves them. */

@@ -9,7 +9,7 @@ import type { FileRef } from './ports.ts';
 export interface RecordedFile {
   readonly mediaId: string;
   readonly file: FileRef;
-  /** True if only a legal hold keeps the file. */
+  /** True if the file is deleted, although a legal hold may keep it. */
   readonly isDeleted: boolean;
 }
 
@@ -62,12 +62,14 @@ export async function* listRecordedFiles(
   }
 }
 
-/** Returns the objects that these uploads require. */
+/** Returns the objects that these uploads require. `withDeleted` adds those that wait for their removal. */
 export async function findRecordedFiles(
   database: Pick<Database, 'query'>,
   uuids: readonly string[],
+  { withDeleted = false } = {},
 ): Promise<readonly RecordedFile[]> {
-  return (await database.query(FIND, [uuids])).flatMap(toRecordedFiles);
+  const rows = await database.query(FIND, [uuids]);
+  return rows.flatMap((row) => toRecordedFiles(withDeleted ? { ...row, held: true } : row));
 }
 
 /** Omits the originals that were deleted, or whose loss was accepted. */

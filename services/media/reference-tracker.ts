@@ -26,7 +26,7 @@ import {
   type ReferenceRow,
 } from './media-tables.ts';
 import { listRenditionRefs, toFileRef } from './file-names.ts';
-import type { FileStore } from './ports.ts';
+import { LINK_TTL_MS, type FileStore } from './ports.ts';
 
 /** Reads messages from the log for the server's own use. */
 export interface MessageReader {
@@ -56,6 +56,8 @@ interface ReferenceTrackerOptions {
   readonly tables: MediaTables;
   readonly files: FileStore;
   readonly messages: MessageReader;
+  /** False until the upgrade from 0.7.0 is finished. */
+  readonly canEndLinks: () => Promise<boolean>;
   readonly settings: Pick<MediaSettings, 'mediaRetentionMs'>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -74,6 +76,8 @@ const PAGES_MAX = 20;
 
 export class ReferenceTracker {
   readonly #options: ReferenceTrackerOptions;
+  /** Starts as true, because a crash or a recovery can leave such links. */
+  #hasDeletedLinks = true;
 
   constructor(options: ReferenceTrackerOptions) {
     this.#options = options;
@@ -160,16 +164,32 @@ export class ReferenceTracker {
     }
   }
 
-  /** Ends the download links of a deleted file whose contents must stay. If this fails, the links still expire. */
+  /** Ends the download links of a deleted file whose contents must stay. If it cannot, `retryLinks` does. */
   async endLinks(row: MediaRow): Promise<void> {
-    const { files, log } = this.#options;
+    const { files, canEndLinks, log } = this.#options;
     try {
-      for (const file of [toFileRef(row), ...listRenditionRefs(row)])
-        await files.setLinksEnabled(file, false);
+      if (!(await canEndLinks())) this.#hasDeletedLinks = true;
+      else
+        for (const file of [toFileRef(row), ...listRenditionRefs(row)])
+          await files.setLinksEnabled(file, false);
     } catch (thrown) {
-      log.warn('the links of a deleted file work until they expire', {
+      this.#hasDeletedLinks = true;
+      log.warn('the links of a deleted file could not be ended yet', {
         reason: toParleyError(thrown).reason,
       });
+    }
+  }
+
+  /** Ends the unexpired links of deleted files, if any may be left. */
+  async retryLinks(signal?: AbortSignal, onProgress?: () => void): Promise<void> {
+    if (!this.#hasDeletedLinks) return;
+    this.#hasDeletedLinks = false;
+    try {
+      for await (const row of this.#options.tables.listDeletedWithin(LINK_TTL_MS + MINUTE_MS))
+        if (signal?.aborted !== true) await this.endLinks(row).finally(onProgress);
+    } catch (error) {
+      this.#hasDeletedLinks = true;
+      throw error;
     }
   }
 

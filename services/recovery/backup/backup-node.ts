@@ -124,6 +124,7 @@ export interface BackupNode {
     readonly epoch: number;
     readonly shards: number;
     readonly initialShards?: number;
+    readonly level: number;
   };
   /** Opens the accounts database. Starts the embedded PostgreSQL if necessary and keeps it running until `close` is called. */
   openAccountsDatabase(options?: { readonly checksOwner: boolean }): Promise<{

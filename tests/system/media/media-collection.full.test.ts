@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { decodeUuid, encodeUuid, newRawId } from '../../../core/ids.ts';
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
@@ -25,6 +26,8 @@ import { GROUP_IMAGE, MediaTables, type MediaClaim } from '../../../services/med
 import { ReferenceTracker } from '../../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../../services/media/signed-links.ts';
+import { recoverLinks } from '../../../services/recovery/backup/restore/recover-links.ts';
+import type { Revocation } from '../../../services/recovery/revocations/contract.ts';
 import { acceptLosses, recordLoss } from '../../../services/recovery/inventory/losses.ts';
 import { HoldManager } from '../../../services/accounts/privacy/hold-manager.ts';
 import { useFreshIdentity } from '../accounts/identity-setup.ts';
@@ -49,6 +52,9 @@ describe('unreferenced files (R033)', () => {
   let names: NameEncryption;
   let isHeld = false;
   let picture = '';
+  let isUpgraded = true;
+  let store: DirectoryStore;
+  let restart: () => ReferenceTracker;
 
   before(() => {
     database = new Database({ target: fixture.target, poolMax: 2 });
@@ -60,15 +66,17 @@ describe('unreferenced files (R033)', () => {
   beforeEach(async () => {
     await database.query({ name: 'empty', text: 'delete from media' }, []);
     messages.length = 0;
-    [isHeld, picture] = [false, ''];
+    [isHeld, picture, isUpgraded] = [false, '', true];
     nowMs = Date.now();
     ana = (await fixture.signUp('ana')).user.userId;
     const key = new Uint8Array(32);
     names = new NameEncryption(key);
     tables = new MediaTables(database, names, TABLES);
+    store = new DirectoryStore({ directory, secret: key, links: new SignedLinks(key) });
     const parts = {
       tables,
-      files: new DirectoryStore({ directory, secret: key, links: new SignedLinks(key) }),
+      files: store,
+      canEndLinks: () => Promise.resolve(isUpgraded),
       clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
       settings: {
         mediaCdnUrl: '',
@@ -91,7 +99,8 @@ describe('unreferenced files (R033)', () => {
       getGroupImage: () => Promise.resolve(picture),
       isHeld: () => Promise.resolve(isHeld),
     };
-    uses = new ReferenceTracker({ ...parts, messages: log, log: NOOP_LOGGER });
+    restart = () => new ReferenceTracker({ ...parts, messages: log, log: NOOP_LOGGER });
+    uses = restart();
     const processing = { poll: () => undefined, waitFor: () => Promise.resolve() };
     const cards = { create: () => Promise.resolve(undefined) };
     const readers = { scans: undefined, plaintext: new PlaintextLinks({ ...parts, secret: key }) };
@@ -508,6 +517,52 @@ describe('unreferenced files (R033)', () => {
     await media.deleteMedia(ana, file);
     const rows = await database.query({ name: 'states', text: 'select state from media' }, []);
     assert.deepEqual(rows, [{ state: 'gone' }]);
+  });
+
+  describe('the links of a deleted file that a hold keeps', () => {
+    const sql = (text: string): Promise<unknown> => fixture.bench.query(fixture.target, text);
+    const isLinked = (): Promise<boolean> => store.isDownloadable(toStorageKey(file));
+    let file = '';
+
+    beforeEach(async () => {
+      file = await upload();
+      await sql('update media set held = true');
+      await uses.retryLinks();
+    });
+
+    it('end only once the upgrade is finished', async () => {
+      isUpgraded = false;
+      await media.deleteMedia(ana, file);
+      await uses.retryLinks();
+      assert.equal(await isLinked(), true);
+      isUpgraded = true;
+      await uses.retryLinks();
+      assert.equal(await isLinked(), false);
+    });
+
+    for (const restarts of [false, true])
+      it(`end after an outage of the file store${restarts ? ' and a restart' : ''}`, async () => {
+        const down = mock.method(store, 'setLinksEnabled', () => Promise.reject(new Error('down')));
+        await media.deleteMedia(ana, file);
+        await uses.retryLinks();
+        down.mock.restore();
+        await (restarts ? restart() : uses).retryLinks();
+        assert.equal(await isLinked(), false);
+      });
+
+    it('end in a recovery, and work again if it undoes the deletion', async () => {
+      const node = { openFiles: () => Promise.resolve({ store, secret: new Uint8Array(32) }) };
+      const entry: Revocation = {
+        ...{ id: '1', source: 'accounts', kind: 'file.deleted', subject: { mediaId: file } },
+        ...{ detail: {}, timeMs: 0, position: 0, isUndone: false },
+      };
+      for (const held of [true, false])
+        for (const state of ['gone', 'ready']) {
+          await sql(`update media set state = '${state}', held = ${held}`);
+          await recoverLinks(node, database, [entry]);
+          assert.equal(await isLinked(), state === 'ready');
+        }
+    });
   });
 
   it('are kept after their owner deletes them while a hold may apply, then removed even if a message references them', async () => {

@@ -20,6 +20,7 @@ import { createDurableTables, withDatabase } from '../create/stored-accounts.ts'
 import type { BackupStore } from '../store/backup-store.ts';
 import { readIdentity } from '../store/open-backups.ts';
 import { readRevocationLog } from './read-revocations.ts';
+import { canEndLinks, recoverLinks } from './recover-links.ts';
 import { assertOwnDatabase } from './restore-database-checks.ts';
 import { RevocationReplay } from './restore-revocations.ts';
 import type { UndoOptions } from './revocation-choice.ts';
@@ -69,6 +70,7 @@ export async function prepareRecovery(
   const times = { startMs: copyMs, endMs: copyMs, accountsEndMs: copyMs };
   const contains = state && createContainsCheck(state, options);
   const replay = new RevocationReplay(options, log, { ...times, ...(contains && { contains }) });
+  let changed: readonly Revocation[] = [];
   const applyToAccounts = async (session: DatabaseSession): Promise<Outcomes> => {
     // A server that started on the copy has added newer entries, so the database can lack older ones.
     const step = replay.planAccounts(startMs);
@@ -76,6 +78,7 @@ export async function prepareRecovery(
     // The database lacks every undone entry, so leaving it out is enough.
     const outcomes = await applyAccountRevocations(session, entries, step.isLogComplete);
     await step.save(session);
+    changed = [...entries, ...step.undo];
     if (step.isLogComplete && log.completeUntilMs > copyMs) await session.run(KEEP_SESSIONS);
     return new Map([...outcomes, ...step.undo.map(({ id }) => [id, 'applied'] as const)]);
   };
@@ -85,6 +88,12 @@ export async function prepareRecovery(
       if (database !== undefined) {
         await createDurableTables(database);
         outcomes = await runTransaction(database, applyToAccounts, { silenceMsMax: NO_TIMEOUT });
+        if (canEndLinks(node))
+          await recoverLinks(node, database, changed).catch((error: unknown) =>
+            options.log.warn(
+              `the links of deleted files could not be updated (${toErrorMessage(error)}): check the file store, and repeat the command`,
+            ),
+          );
       }
       // The shards can be older than the database, and an idle shard does not show by how much.
       await replay.applyToConversations(database);

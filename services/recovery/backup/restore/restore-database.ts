@@ -67,6 +67,8 @@ const NO_REVOCATIONS: RestoredRevocations = { apply: [], undo: [], isLogComplete
 export interface RestoreAccountsOptions {
   /** Its data directory holds the restored logs, which have begun their new epoch. */
   readonly node: BackupNode;
+  /** True if the restored feature level lets the file store end the links of deleted files. */
+  readonly canEndLinks?: boolean;
   readonly backups: BackupStore;
   readonly plan: {
     readonly base: Backup;
@@ -181,6 +183,7 @@ async function restoreFromIntact(
         backups,
         files,
         cipher,
+        canEndLinks: options.canEndLinks === true,
         onProgress,
       });
       if (files.store !== undefined)

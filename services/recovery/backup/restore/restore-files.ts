@@ -21,6 +21,8 @@ interface RestoreFilesOptions {
   readonly sources: readonly Backup[];
   readonly files: OpenedFiles;
   readonly cipher: FieldCipher;
+  /** False if 0.7.0 can still open the restored data. */
+  readonly canEndLinks: boolean;
   /** The restored logs cannot reference a file that was created after this time. */
   readonly endMs: number;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
@@ -71,8 +73,9 @@ async function restoreFile(
   { file, isDeleted }: RecordedFile,
 ): Promise<Outcome> {
   const { store } = options.files;
+  const endsLinks = isDeleted && options.canEndLinks;
   if (store !== undefined && (await store.has(file))) {
-    await store.setLinksEnabled(file, !isDeleted);
+    await store.setLinksEnabled(file, !endsLinks);
     return 'present';
   }
   for (const index of indexes) {
@@ -86,7 +89,7 @@ async function restoreFile(
     const content = readContent(options, entries);
     if ((await writeWholeFile(store, file.key, content).catch(ignoreDamage)) === undefined)
       continue;
-    if (isDeleted) await store.setLinksEnabled(file, false);
+    if (endsLinks) await store.setLinksEnabled(file, false);
     return 'written';
   }
   return indexes.some((index) => index.has(toDeletedPath(file))) ? 'deleted' : 'missing';

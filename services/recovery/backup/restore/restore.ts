@@ -27,6 +27,7 @@ import { readIdentity } from '../store/open-backups.ts';
 import { PartRepair } from '../store/parity.ts';
 import { readRevocationLog } from './read-revocations.ts';
 import { assertDatabaseUnused, checkRestoreTargets } from './restore-database-checks.ts';
+import { canEndLinks } from './recover-links.ts';
 import { restoreAccountsAndFiles } from './restore-database.ts';
 import { salvageStores } from './restore-fallback.ts';
 import { reportLosses } from './restore-losses.ts';
@@ -201,6 +202,7 @@ export async function restoreEverything(
   if (node.hasAccounts) options.startStage?.('Restoring accounts and files');
   const { revocations: outcomes, ...report } = node.hasAccounts
     ? await restoreAccountsAndFiles({
+        canEndLinks: canEndLinks(node),
         ...{ ...options, ignoreLater, sources, plan: accounts, oldestShardMs: untilMs },
         revocations: replay.planAccounts((sources.base ?? sources.next)?.timeMs ?? 0),
         wantedMs: wanted.untilMs,
