@@ -191,14 +191,3 @@ export async function restore(w: Workspace): Promise<void> {
   w.meter.reset();
   await w.cli(['restore', place]);
 }
-
-/** Sends the console's request. The console of 0.7.0 has no limits, and its server rejects them. */
-export function openGroup(w: Workspace, conversationId: string): Promise<unknown> {
-  const request = { conversationId, countMessages: true };
-  return w
-    .admin('GetGroup', { ...request, countLimit: 1000, memberLimit: 50 })
-    .catch((error: unknown) => {
-      if (!String(error).includes('countLimit')) throw error;
-      return w.admin('GetGroup', request);
-    });
-}
