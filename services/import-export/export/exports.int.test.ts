@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Transform } from 'node:stream';
+import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { createDeflateRaw } from 'node:zlib';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { NOOP_LOGGER } from '../../../core/monitoring/observe.ts';
@@ -76,6 +79,20 @@ async function readAll(exports: Exports, id: string): Promise<string> {
   return Buffer.concat(chunks).toString('latin1');
 }
 
+async function readUsers(zip: string): Promise<Record<string, unknown>[]> {
+  const folder = mkdtempSync(join(tmpdir(), 'parley-export-'));
+  try {
+    const path = join(folder, 'all.zip');
+    writeFileSync(path, zip, 'latin1');
+    const archive = await openArchive(path, () => undefined);
+    const lines = (await readText(await archive.open('people.jsonl')))?.trim().split('\n') ?? [];
+    archive.close();
+    return lines.map((text) => JSON.parse(text) as Record<string, unknown>);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 describe('an export', () => {
   it('continues after a file that its sender encrypted incorrectly', async () => {
     for (const key of [Buffer.from('no key'), OTHER_KEY]) {
@@ -120,27 +137,33 @@ describe('an export', () => {
       ['person', 'bot', 'service', 'guest'].map((kind) => {
         return { userId: kind, username: kind, displayName: '', kind };
       });
-    const folder = mkdtempSync(join(tmpdir(), 'parley-export-'));
-    try {
-      const path = join(folder, 'all.zip');
-      const zip = await readAll(exports, exports.start({ ...wanted, getUsers }));
-      writeFileSync(path, zip, 'latin1');
-      const archive = await openArchive(path, () => undefined);
-      const lines = (await readText(await archive.open('people.jsonl')))?.trim().split('\n') ?? [];
-      archive.close();
-      const records = lines.map((text) => JSON.parse(text) as Record<string, unknown>);
-      assert.deepEqual(
-        records.map(({ id, bot = false, gone = false }) => [id, bot, gone]),
-        [
-          ['person', false, false],
-          ['bot', true, false],
-          ['service', true, false],
-          ['guest', false, true],
-        ],
-      );
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
-    }
+    const records = await readUsers(await readAll(exports, exports.start({ ...wanted, getUsers })));
+    assert.deepEqual(
+      records.map(({ id, bot = false, gone = false }) => [id, bot, gone]),
+      [
+        ['person', false, false],
+        ['bot', true, false],
+        ['service', true, false],
+        ['guest', false, true],
+      ],
+    );
+  });
+
+  it('compresses many lines with each write, and keeps all of them in order', async () => {
+    const exports = createExports(new Uint8Array(0));
+    const ids = Array.from({ length: 3000 }, (_, i) => `usr_${i}_🙂`);
+    const getUsers = async (): ReturnType<ExportSelection['getUsers']> =>
+      ids.map((userId) => ({ userId, username: userId, displayName: '' }));
+    const write = mock.method(Object.getPrototypeOf(createDeflateRaw()) as Transform, 'write');
+    const zip = await readAll(exports, exports.start({ ...wanted, getUsers })).finally(() =>
+      write.mock.restore(),
+    );
+    const writes = write.mock.callCount();
+    assert.ok(writes > 1 && writes <= 10, `${writes} writes`);
+    assert.deepEqual(
+      (await readUsers(zip)).map(({ id }) => id),
+      ids,
+    );
   });
 
   it('includes a viewer page for a user’s own data that renders user content as plain text', async () => {

@@ -87,6 +87,7 @@ interface RunningExport {
 const IDLE_MS = 60_000;
 const REPORT_MS = 2000;
 const CHUNK_BYTES: number = 256 * 1024;
+const WRITE_LENGTH = 64 * 1024;
 const USERS_AT_ONCE = 200;
 const OWN_MESSAGES = 'other-own-messages.ndjson';
 
@@ -205,8 +206,11 @@ export class Exports {
     signal: AbortSignal,
   ): Promise<void> {
     const { broker, files, server } = this.#options;
-    const add = (path: string, source: AsyncIterable<unknown>): Promise<void> =>
-      addEntry(zip, path, source, signal);
+    const add = (path: string, lines: AsyncIterable<string>): Promise<void> =>
+      // Compression and batching would hold back the sparse output of OWN_MESSAGES.
+      path === OWN_MESSAGES
+        ? addEntry(zip, { path, compress: false }, lines, signal)
+        : addEntry(zip, { path, compress: true }, joinLines(lines), signal);
     const head = { type: 'history', version: FORMAT_VERSION, server };
     zip.addBuffer(Buffer.from(formatLine(head)), 'history.jsonl');
     const { reader } = wanted;
@@ -223,7 +227,8 @@ export class Exports {
         const bytes = await attachments.open(file);
         if (bytes !== undefined) {
           kept.add(file.path);
-          await add(file.path, bytes);
+          // Images and videos are already compressed.
+          await addEntry(zip, { path: file.path, compress: false }, bytes, signal);
         } else if (wanted.held === true && (await attachments.recover(file, hasHold)))
           // This appends the file to the list. It goes to `held/`, so that an import does not bring it back.
           referenceFile({ ...file, name: posix.basename(file.path) }, named, true);
@@ -362,15 +367,25 @@ async function* exportUsers(
   }
 }
 
+/** Each write to the compressor is a round trip to the thread pool, which costs more than compressing a line. */
+async function* joinLines(lines: AsyncIterable<string>): AsyncGenerator<string> {
+  let joined = '';
+  for await (const line of lines) {
+    joined += line;
+    if (joined.length < WRITE_LENGTH) continue;
+    yield joined;
+    joined = '';
+  }
+  if (joined !== '') yield joined;
+}
+
 async function addEntry(
   zip: ZipFile,
-  path: string,
+  { path, compress }: { readonly path: string; readonly compress: boolean },
   source: AsyncIterable<unknown>,
   signal: AbortSignal,
 ): Promise<void> {
   const stream = Readable.from(source, { objectMode: false });
-  // Images and videos are already compressed. Compression would hold back the sparse output of OWN_MESSAGES.
-  const compress = !/^(held\/)?files\//.test(path) && path !== OWN_MESSAGES;
   zip.addReadStream(stream, path, { compress });
   try {
     await finished(stream, { signal });
