@@ -1,5 +1,6 @@
 /** The counts and bytes behind the cost of reads, on a gateway and a store in one process. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
 import { toReadAccount } from '../api/admission/work-budget.ts';
 import { buildSendCommand, type SendOptions } from '../broker/conversation/test-kit.ts';
@@ -145,6 +146,44 @@ async function sendOverHttp({ conversationId, bob: { token } }: Chat): Promise<v
     assert.ok(status < 300, `${line}: ${text}`);
   }
 }
+
+async function countRowReads<T>(run: () => Promise<T>): Promise<[result: T, reads: number]> {
+  const spy = mock.method(StoreReads.prototype, 'readRows');
+  const result = await run().finally(() => spy.mock.restore());
+  return [result, spy.mock.callCount()];
+}
+
+describe('the targets of reactions', () => {
+  afterEach(() => fixture.end());
+
+  it('are read in ranges for an export', async () => {
+    const chat = await openChat();
+    const { broker, raw, conversationId } = chat;
+    await chat.send(chat.ann, 200);
+    await chat.send(chat.bob, 100, (i) => react(2 * i + 1));
+    const { messages } = await broker.pages.messages(raw, { conversationId, limit: 200 });
+    const [found, reads] = await countRowReads(() =>
+      fetchReactions(broker, { raw, reader: toRaw(chat.ann) }, messages),
+    );
+    const reactions = [{ emoji: '👍', people: [chat.bob.userId] }];
+    assert.deepEqual(
+      [...found],
+      Array.from({ length: 100 }, (_, i) => [2 * i + 1, reactions]),
+    );
+    assert.equal(reads, 4);
+  });
+
+  it('are not read again for Activity if the scan has just read them', async () => {
+    const chat = await openChat();
+    const { broker, raw, conversationId } = chat;
+    await chat.send(chat.ann, 20);
+    await chat.send(chat.bob, 20, (i) => react(i + 1));
+    const [{ items }, reads] = await countRowReads(() =>
+      broker.query('Link.Activity', raw, { conversationId, limit: 100 }, toRaw(chat.ann)),
+    );
+    assert.deepEqual([items.length, reads], [20, 1]);
+  });
+});
 
 describe('a reader', () => {
   afterEach(() => fixture.end());

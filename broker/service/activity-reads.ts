@@ -64,6 +64,8 @@ class ActivityScan {
   /** Thread roots and the targets of reactions. */
   readonly #targets = new Map<number, Plain<Message> | undefined>();
   readonly #seenReactions = new Set<string>();
+  /** The rows of the last read. A thread root or the target of a reaction is often among them. */
+  #loaded: readonly CurrentRow[] = [];
   #next: number;
   /** The oldest row that has been checked. */
   #oldest: number;
@@ -97,6 +99,7 @@ class ActivityScan {
     while (this.#next >= from) {
       const range = { from, through: this.#next, limit: ROWS_AT_ONCE, newest: true };
       const rows = await this.#context.reads.readRows(raw, range);
+      this.#loaded = rows;
       this.#next = (rows[0]?.sequence ?? 0) - 1;
       for (const current of rows.toReversed()) {
         const row = new RowView(current.row);
@@ -194,7 +197,7 @@ class ActivityScan {
     const { raw, first } = this.#readable;
     if (sequence < first) return undefined;
     if (!this.#targets.has(sequence)) {
-      const current = await readRow(this.#context.reads, raw, sequence);
+      const current = await readRow(this.#context.reads, raw, sequence, this.#loaded);
       this.#bytes += current === undefined ? 0 : getRowBytes(current);
       this.#targets.set(sequence, current && this.#decode(current));
     }

@@ -157,11 +157,15 @@ async function readMessagesAround(
   return { rows: [...older.rows, ...newer.rows], isCut: older.isCut || newer.isCut };
 }
 
+/** A read can cost a disk lookup, so pass the rows that the request has already `loaded`. */
 export async function readRow(
   reads: StoreReads,
   raw: Uint8Array,
   sequence: number,
+  loaded: readonly CurrentRow[] = [],
 ): Promise<CurrentRow | undefined> {
+  const known = loaded.find((row) => row.sequence === sequence);
+  if (known !== undefined) return known;
   const [row] = await reads.readRows(raw, {
     from: sequence,
     through: sequence,
@@ -187,9 +191,10 @@ export async function readMessage(
   reads: StoreReads,
   at: ReadableConversation,
   sequence: number,
+  loaded: readonly CurrentRow[] = [],
 ): Promise<CurrentRow> {
   const isReadable = sequence >= at.first && sequence <= at.head && !at.hidden.has(sequence);
-  const row = isReadable ? await readRow(reads, at.raw, sequence) : undefined;
+  const row = isReadable ? await readRow(reads, at.raw, sequence, loaded) : undefined;
   if (row === undefined || !isTimelineRow(new RowView(row.row)))
     throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {
       sequence,

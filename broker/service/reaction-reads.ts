@@ -12,9 +12,10 @@ import type {
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { listReactors } from '../conversation/reactions.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
 import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
-import { readMessage, clampPageSize, PAGE_MAX } from './message-reads.ts';
+import { readMessage, clampPageSize, PAGE_MAX, ROWS_AT_ONCE } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from '../../core/paging/page-token.ts';
 
 /** The page cursor is the slot number of the next member. */
@@ -43,9 +44,16 @@ async function listFirstPages(
   if (readable === undefined) throw unknownConversationError();
   const pages: Plain<ListReactionsResponse>[] = [];
   let reactions = 0;
-  for (const sequence of sequences.slice(0, PAGE_MAX)) {
+  let loaded: readonly CurrentRow[] = [];
+  const wanted = sequences.slice(0, PAGE_MAX);
+  for (const sequence of wanted) {
+    if (!loaded.some((row) => row.sequence === sequence)) {
+      const through = Math.max(...wanted.filter((each) => each < sequence + ROWS_AT_ONCE));
+      const range = { from: sequence, through, limit: ROWS_AT_ONCE, newest: false };
+      loaded = await context.reads.readRows(readable.raw, range);
+    }
     const request = { sequence, emoji: '', pageSize: PAGE_MAX, pageToken: '' };
-    const page = await readReactorPage(context, readable, request);
+    const page = await readReactorPage(context, readable, request, loaded);
     pages.push(page);
     for (const { emojis } of page.reactors) reactions += emojis.length;
     if (reactions >= BATCH_REACTIONS_MAX) break;
@@ -57,12 +65,13 @@ async function readReactorPage(
   context: ReadContext,
   readable: ReadableConversation,
   request: Omit<Plain<ListReactionsRequest>, 'conversationId'>,
+  loaded: readonly CurrentRow[] = [],
 ): Promise<Plain<ListReactionsResponse>> {
   const { sequence, emoji, pageToken } = request;
   const question = ['reactions', context.caller.user, readable.raw, sequence, emoji] as const;
   const from =
     pageToken === '' ? 0 : new ByteReader(decodePageToken(pageToken, question, PLACE_BYTES)).u32();
-  const current = await readMessage(context.reads, readable, sequence);
+  const current = await readMessage(context.reads, readable, sequence, loaded);
   const limit = clampPageSize(request.pageSize);
   const { rest } = decodeOverlay(current.overlay);
   const found = listReactors(rest, { from, limit: limit + 1, emoji });
