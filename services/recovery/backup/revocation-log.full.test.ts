@@ -375,6 +375,31 @@ describe('the revocation log', () => {
     );
   });
 
+  it('keeps only the highest refreshes of each session for a recovery, among those that are not undone', async () => {
+    const refreshes = [
+      [['a', 1, 1], ['b', 1, 2], ['c', 7, null]],
+      [['a', 2, 1], ['b', 2, 1], ['c', 3, null]],
+      [['a', 9, 1]],
+    ]; // biome-ignore format: one line for each entry
+    const original = startCopier();
+    for (const [i, sessions] of refreshes.entries()) {
+      time.skip(1);
+      await append('session.refreshed', { key: `${i}`, source: 'accounts', detail: { sessions } });
+    }
+    await copy('removed', original);
+    await original.stop();
+    const ignored = (await read()).entries[2] ?? assert.fail();
+    await runSql('delete from revocations');
+    await inSession((session) => saveRevocations(session, [{ ...ignored, isUndone: true }]));
+    await copy('later', startCopier({ epoch: 2 }));
+    const { entries } = await readRevocationLog({ backups: open(), compactsRefreshes: true });
+    const kept = entries.flatMap(({ detail, isUndone }) =>
+      isUndone ? [] : (detail['sessions'] ?? []),
+    );
+    assert.deepEqual(kept.map(String).toSorted(), ['a,2,1', 'b,1,2', 'b,2,1', 'c,7,']);
+    assert.equal(listKinds({ entries: entries.slice(3) }), 'removed later');
+  });
+
   it('rejects a practice copy that ran at the same time, unless it is ignored or ended earlier', async () => {
     const original = startCopier();
     await copy('first', original);

@@ -1,4 +1,5 @@
 /** Reads one epoch's entries from a backup destination, and finds the gaps between its files. */
+import type { RefreshCompactor } from './accounts/refresh-compactor.ts';
 import type { Revocation } from './contract.ts';
 import {
   type Destination,
@@ -36,6 +37,7 @@ export async function readEpochLog(
   destination: Destination,
   { epoch, ranges, head }: EpochFiles,
   { known, skipped }: Coverage,
+  compactor?: RefreshCompactor,
 ): Promise<EpochLog> {
   const wanted = ranges.filter(({ through }) => through > skipped);
   const entries: Revocation[] = [];
@@ -53,13 +55,13 @@ export async function readEpochLog(
       if (file === undefined) continue;
       reach(range.after);
       covered = Math.max(covered, range.through);
-      entries.push(...file.entries);
+      entries.push(...file.entries.map((entry) => compactor?.take(entry) ?? entry));
       if (gaps.length === 0) completeUntilMs = Math.max(completeUntilMs, file.completeUntilMs);
     }
   }
   reach(wanted.reduce((last, { through }) => Math.max(last, through), head?.through ?? 0));
   if (gaps.length === 0) completeUntilMs = Math.max(completeUntilMs, head?.completeUntilMs ?? 0);
-  return { entries, completeUntilMs, gaps };
+  return { entries: compactor?.refill(entries) ?? entries, completeUntilMs, gaps };
 }
 
 /** Returns each pair of epochs in which the earlier one still wrote after the later one had begun. */

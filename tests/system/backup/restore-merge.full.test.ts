@@ -86,6 +86,11 @@ const ORIGIN = { address: '127.0.0.1' };
 const PASSWORD = 'correct horse battery';
 const NEW_PASSWORD = 'another horse staple';
 const NO_LOG = { apply: [], undo: [], isLogComplete: false };
+const COMPLETE_LOG = {
+  ...NO_LOG,
+  isLogComplete: true,
+  openKeyWrap: () => createSecretWrap(SECRET),
+};
 const CLUSTER_ID = 'a'.repeat(32);
 
 describe('accounts and files in backups and restores', () => {
@@ -381,7 +386,9 @@ describe('accounts and files in backups and restores', () => {
       await loseEverything();
       await restore(base);
       await runSession((session) =>
-        inTransaction(session, () => applyAccountRevocations(session, entries)),
+        inTransaction(session, () =>
+          applyAccountRevocations(session, { ...COMPLETE_LOG, apply: entries }),
+        ),
       );
       assert.deepEqual(await sql(LIST_ACCESS), expected, 'without a merge');
     });
@@ -591,6 +598,51 @@ describe('accounts and files in backups and restores', () => {
         assert.deepEqual(await describeUsers(), users, attempt);
         assert.equal((await sql('select 1 from app_revocations')).length, 2, 'JWTs stay revoked');
       }
+    });
+
+    it('a later SSO user whose username is taken in the backup returns under a generated name', async () => {
+      const predecessor = await signUp('bob');
+      const base = await backUpBeforeChanges();
+      await sql('update users set username_key = null');
+      const { userId } = await signUp('bob');
+      await sql(`insert into provider_accounts values ('a', '${toUuid('usr', userId)}')`);
+      await live.stores.administration.setDisabled(userId, markTime());
+      const entries = await readCopiedLog();
+      await loseEverything();
+      for (const attempt of ['first', 'repeated']) {
+        const { notices } = await restoreWithLog(base, entries, { isPointInTime: false });
+        const linked = `select user_id, suspended_at is not null from users join provider_accounts using (user_id)`;
+        assert.deepEqual(await sql(linked), [toUuid('usr', userId), true], attempt);
+        if (attempt === 'first') assert.deepEqual(notices.renamedAccounts?.ids, [userId]);
+        assert.equal(await logIn('bob'), predecessor.userId);
+      }
+      const username = userId.replace('usr_', 'user.');
+      assert.equal((await live.stores.administration.findUser({ username }))?.userId, userId);
+    });
+
+    it('a recovery undoes a disabling that the entry of the new account includes', async () => {
+      await signUp('ana');
+      const base = await backUpBeforeChanges();
+      for (const id of ['mistake', 'spammer'])
+        await live.identity.appUsers.upsert(BUILT_IN, new Map([[id, { isSuspended: true }]]));
+      const [mistake] = await live.identity.appUsers.find(BUILT_IN, ['mistake']);
+      const entries = await readCopiedLog();
+      const undo = select(entries, 'account.disabled').filter(
+        ({ subject }) => subject['userId'] === mistake?.userId,
+      );
+      const apply = entries.filter((entry) => !undo.includes(entry));
+      await loseEverything();
+      await restore(base);
+      await runSession((session) =>
+        inTransaction(session, () =>
+          applyAccountRevocations(session, { ...COMPLETE_LOG, apply, undo }),
+        ),
+      );
+      const users = await live.identity.appUsers.find(BUILT_IN, ['mistake', 'spammer']);
+      assert.deepEqual(users.map((user) => `${user.external.id} ${user.isSuspended}`).toSorted(), [
+        'mistake false',
+        'spammer true',
+      ]);
     });
 
     it('a replaced refresh token stays invalid, and one entry has all refreshes', async () => {

@@ -14,7 +14,7 @@ import type { DatabaseSession, Row } from '../../../../platform/database/databas
 import { readText, readUserId } from '../../../../platform/database/rows.ts';
 import { buildEntryCheck } from '../../audit/restore.ts';
 import { hashUsername, readNames, toEncryptedColumns } from '../users/name-columns.ts';
-import { PROFILE, TOUCH, writeNames, forEachRow } from '../users/restore.ts';
+import { generateUsername, PROFILE, TOUCH, writeNames, forEachRow } from '../users/restore.ts';
 import { CREATE_UNDONE_ERASURES, ERASURE } from './undone-erasures.ts';
 import { buildErasureStart } from './erasure-start.ts';
 import { PROFILE_PART } from './erasure-store.ts';
@@ -190,7 +190,7 @@ async function returnAccount(
      from r where t.user_id = r.user_id`,
     [id, isLocked, isDetached, isRenamed, found['is_invitation_revoked'] === true],
   );
-  const username = isRenamed ? `user.${userId.slice('usr_'.length)}` : names.username;
+  const username = isRenamed ? generateUsername(userId) : names.username;
   await writeNames(session, id, toEncryptedColumns(cipher, id, { ...names, username }));
   const report = (kind: NoticeKind): Promise<unknown> =>
     session.run(buildNotice(kind, 'usr', 'select $1::uuid'), [id]);

@@ -76,6 +76,11 @@ async function rewindProfile(
   );
 }
 
+/** Returns the name of a returning account whose username belongs to another account. */
+export function generateUsername(userId: string): string {
+  return `user.${userId.slice('usr_'.length)}`;
+}
+
 /** User search omits application users, so their names are not indexed. */
 export async function writeNames(
   session: DatabaseSession,

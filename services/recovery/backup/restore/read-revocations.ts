@@ -2,7 +2,8 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import { MINUTE } from '../../../../core/units.ts';
 import type { Database } from '../../../../platform/database/database.ts';
-import type { RevocationLog } from '../../revocations/contract.ts';
+import { RefreshCompactor } from '../../revocations/accounts/refresh-compactor.ts';
+import type { Revocation, RevocationLog } from '../../revocations/contract.ts';
 import {
   type Destination,
   listEpochs,
@@ -29,9 +30,13 @@ export interface RevocationSources {
   readonly sinceMs?: number | undefined;
   /** True if no backup will supply the accounts, so that the log must have the refreshes and new accounts that backups supersede. */
   readonly lacksBackedUpAccounts?: boolean | undefined;
+  /** Keeps only each session's highest refresh. The caller must not undo refreshes, as `--ignore-later` does. */
+  readonly compactsRefreshes?: boolean | undefined;
 }
 
-type LogStart = Pick<RevocationSources, 'lacksBackedUpAccounts'> & { readonly sinceMs: number };
+type LogStart = Pick<RevocationSources, 'lacksBackedUpAccounts' | 'compactsRefreshes'> & {
+  readonly sinceMs: number;
+};
 
 interface StoredEpoch extends EpochFiles {
   readonly destination: Destination;
@@ -55,9 +60,11 @@ export async function readRevocationLog(sources: RevocationSources): Promise<Rev
     ({ key, accounts }) => key === backups?.key.name && accounts.length > 0,
   );
   const sinceMs = sources.sinceMs ?? listed.at(-1)?.timeMs ?? 0;
-  const parts =
-    backups === undefined ? [] : await readEpochs(backups, listed, { ...sources, sinceMs });
   const surviving = await database?.session(readTableCopy);
+  const parts =
+    backups === undefined
+      ? []
+      : await readEpochs(backups, listed, { ...sources, sinceMs }, surviving);
   const copies = [surviving ?? [], parts.toReversed()].flat();
   const newest = parts.at(-1);
   const problems = parts.flatMap((part) => part.problems);
@@ -83,6 +90,7 @@ async function readEpochs(
   backups: BackupStore,
   listed: readonly Backup[],
   start: LogStart,
+  surviving: TableCopy | undefined,
 ): Promise<EpochPart[]> {
   const { sinceMs } = start;
   const base = listed.findLastIndex(({ timeMs }) => timeMs <= sinceMs);
@@ -95,19 +103,29 @@ async function readEpochs(
   assertNoLogFork(stored);
   const epochs = new Set([...backedUp, ...stored.map(({ epoch }) => epoch)]);
   const parts: EpochPart[] = [];
-  for (const epoch of [...epochs].toSorted((a, b) => a - b)) {
+  // Newest first, because a later epoch marks the entries that a restore undid.
+  for (const epoch of [...epochs].toSorted((a, b) => b - a)) {
     const own = listed.filter((one) => one.epoch === epoch);
     const files = stored.find((one) => one.epoch === epoch);
-    const part = await readEpoch(await readNewestTable(backups, own), files, start);
+    const table = await readNewestTable(backups, own);
+    const undoneIds = [surviving, table, ...parts].flatMap((copy) => listUndoneIds(copy?.entries));
+    const compactor = start.compactsRefreshes
+      ? new RefreshCompactor(new Set(undoneIds))
+      : undefined;
+    const part = await readEpoch(table, files, start, compactor);
     // The server may have run later without this destination, or as a version without the log.
     const runningMs = own.findLast(({ origin }) => origin === 'running')?.timeMs ?? 0;
     const lastMs = Math.max(runningMs, part.completeUntilMs);
-    parts.push({
+    parts.unshift({
       ...part,
       wasCopied: (files?.head?.timeMs ?? -Infinity) > lastMs - HEAD_AGE_MS_MAX,
     });
   }
   return parts;
+}
+
+function listUndoneIds(entries: readonly Revocation[] = []): string[] {
+  return entries.filter(({ isUndone }) => isUndone).map(({ id }) => id);
 }
 
 /** Reads the heads first. During a dry run the server keeps writing, and a later head would name files that the listing lacks. */
@@ -140,6 +158,7 @@ async function readEpoch(
   table: TableCopy | undefined,
   files: StoredEpoch | undefined,
   { sinceMs, lacksBackedUpAccounts = false }: LogStart,
+  compactor: RefreshCompactor | undefined,
 ): Promise<Omit<EpochPart, 'wasCopied'>> {
   const { entries = [], startMs = Infinity, completeUntilMs = 0, through = 0 } = table ?? {};
   if (files === undefined) return { entries, startMs, completeUntilMs, problems: [] };
@@ -151,7 +170,7 @@ async function readEpoch(
   const known = Math.max(skipped, 1000 * Math.min(prunedMs, (head?.timeMs ?? 0) - CLOCK_MARGIN_MS));
   const firstWanted = lacksBackedUpAccounts ? 1000 * (sinceMs - CLOCK_MARGIN_MS) : Infinity;
   const coverage = { known, skipped: Math.min(skipped, firstWanted) };
-  const log = await readEpochLog(destination, files, coverage);
+  const log = await readEpochLog(destination, files, coverage, compactor);
   const problems = log.gaps
     .slice(0, LISTED_GAPS_MAX)
     .map(

@@ -75,8 +75,11 @@ export async function prepareRecovery(
     // A server that started on the copy has added newer entries, so the database can lack older ones.
     const step = replay.planAccounts(startMs);
     const entries = step.apply.filter(({ timeMs }) => timeMs >= startMs);
-    // The database lacks every undone entry, so leaving it out is enough.
-    const outcomes = await applyAccountRevocations(session, entries, step.isLogComplete);
+    const outcomes = await applyAccountRevocations(session, {
+      ...step,
+      apply: entries,
+      openKeyWrap: () => node.openKeyWrap(),
+    });
     await step.save(session);
     changed = [...entries, ...step.undo];
     if (step.isLogComplete && log.completeUntilMs > copyMs) await session.run(KEEP_SESSIONS);
@@ -136,6 +139,7 @@ async function readAvailableLog(
       return await readRevocationLog({
         ...sources,
         lacksBackedUpAccounts,
+        compactsRefreshes: true,
         backups: await openBackups(),
       });
   } catch (error) {

@@ -11,7 +11,7 @@ import {
   runTransaction,
 } from '../../../../platform/database/migrate.ts';
 import { readText } from '../../../../platform/database/rows.ts';
-import { CREATE_NOTICES } from '../../../../platform/database/restore-notices.ts';
+import { buildNotice, CREATE_NOTICES } from '../../../../platform/database/restore-notices.ts';
 import type {
   MergeRule,
   PrepareOptions,
@@ -215,7 +215,8 @@ function applyWithoutMerge({ node, revocations }: MergeOptions): Promise<Outcome
   return withDatabase(node, async (database) => {
     await createDurableTables(database);
     const apply = async (session: DatabaseSession): Promise<Outcomes> => {
-      const outcomes = await (await replayRevocations(session, revocations)).readOutcomes();
+      const options = { ...revocations, openKeyWrap: () => node.openKeyWrap() };
+      const outcomes = await (await replayRevocations(session, options)).readOutcomes();
       await revocations.save?.(session);
       return outcomes;
     };
@@ -281,12 +282,16 @@ async function mergeTables(
   }
   await session.run(CREATE_NOTICES);
   await loadUndoneChanges(session, revocations.undo);
-  const { readOutcomes } = await replayRevocations(session, {
+  const { renamedUuids, readOutcomes } = await replayRevocations(session, {
     ...revocations,
+    openKeyWrap: () => node.openKeyWrap(),
     pointMs: options.isPointInTime ? plan.untilMs : undefined,
     restoredMs: plan.untilMs,
     listCopies: (table) => (isNewer ? [toTempName('base', table), toTempName('next', table)] : []),
   });
+  await session.run(buildNotice('renamedAccounts', 'usr', 'select unnest($1::uuid[])'), [
+    renamedUuids,
+  ]);
   const isEarlierEpoch = plan.base.epoch !== options.wantedBase.epoch;
   const preparation: PrepareOptions = {
     ...point,

@@ -3,10 +3,11 @@ import { getApplicationOfId } from '../../../../core/rules/application.ts';
 import type { DatabaseSession } from '../../../../platform/database/database.ts';
 import { readText } from '../../../../platform/database/rows.ts';
 import { SKIP_REVOCATIONS } from '../../../../platform/database/skip-revocations.ts';
+import type { KeyWrap } from '../../../accounts/identity/ports.ts';
 import { TABLES } from '../../../service-list.ts';
 import type { Revocation, RevocationDescription, RevocationOutcome } from '../contract.ts';
 import { insertCreatedAccounts } from './created-accounts.ts';
-import { applyRefreshes, describeQueuedKind } from './queued-changes.ts';
+import { applyRefreshes, CREATED, describeQueuedKind } from './queued-changes.ts';
 import {
   findKind,
   groupByRow,
@@ -27,6 +28,7 @@ export interface ChosenRevocations {
 }
 
 interface ReplayOptions extends ChosenRevocations {
+  readonly openKeyWrap: () => KeyWrap;
   /** The time that the operator chose, if any. */
   readonly pointMs?: number | undefined;
   /** The database's entries up to this time count as unchanged. By default, all of its entries do. */
@@ -82,14 +84,22 @@ function isEffect({ subject, detail, timeMs }: Revocation, cause: Revocation): b
   );
 }
 
-/** Applies entries to a database that no restore merges. Call this in a transaction, before the entries are saved. */
+/**
+ * Applies entries to a database that no restore merges, and that lacks the undone ones. Call this in a transaction,
+ * before the entries are saved.
+ */
 export async function applyAccountRevocations(
   session: DatabaseSession,
-  entries: readonly Revocation[],
-  isLogComplete = true,
+  options: ReplayOptions,
 ): Promise<Outcomes> {
-  const options = { apply: entries, undo: [], isLogComplete };
-  return (await replayRevocations(session, options)).readOutcomes();
+  // A new account's entry has its row as of the next copy, which can include an undone change.
+  const created = new Set(
+    options.apply.flatMap(({ kind, userId }) => (kind === CREATED ? userId : [])),
+  );
+  const undo = options.undo.filter(
+    ({ kind, userId }) => created.has(userId) && findKind(kind)?.table === 'users',
+  );
+  return (await replayRevocations(session, { ...options, undo })).readOutcomes();
 }
 
 /**
@@ -99,7 +109,10 @@ export async function applyAccountRevocations(
 export async function replayRevocations(
   session: DatabaseSession,
   options: ReplayOptions,
-): Promise<{ readonly readOutcomes: () => Promise<Outcomes> }> {
+): Promise<{
+  readonly renamedUuids: readonly string[];
+  readonly readOutcomes: () => Promise<Outcomes>;
+}> {
   await session.run(SKIP_REVOCATIONS);
   await session.run(KEEP_INVITATIONS);
   const { restoredMs = Infinity } = options;
@@ -120,7 +133,7 @@ export async function replayRevocations(
     (change.kind.isUndoneIf === undefined && known.get(change.entry.id) !== 'undone');
   const byTable = Map.groupBy(rows, (changes) => changes[0]?.table);
   const missing = entries.filter(isMissing);
-  await insertCreatedAccounts(session, missing, options.isLogComplete);
+  const renamedUuids = await insertCreatedAccounts(session, missing, options);
   for (const [table, { revocations: rule }] of TABLES) {
     const own = byTable.get(table);
     if (own === undefined || rule === undefined) continue;
@@ -142,6 +155,7 @@ export async function replayRevocations(
     .flatMap((changes) => omitReversed(changes, isUndone))
     .filter((one) => isUndone(one) || isMissing(one.entry) || one.entry.timeMs > restoredMs);
   return {
+    renamedUuids,
     readOutcomes: async () => {
       const applied = await findInEffect(session, reported, isUndone);
       return new Map(entries.map(({ id }) => [id, applied.has(id) ? 'applied' : 'unchanged']));
