@@ -54,8 +54,8 @@ export const FILE_AREAS: Readonly<
 > = {
   /** The export that an import job is reading. */
   imports: { kind: 'temporary', path: /^(\w\w\/)?import-[\da-f-]{36}(\.\d+)?$/ },
-  /** Originals and renditions. `listRecordedFiles` lists them. */
-  files: { kind: 'durable', path: /^(\w\w\/)?([\w-]+-)?[\da-f-]{36}(\.\d+)?$/ },
+  /** Originals and renditions. `listRecordedFiles` lists them. `.unlinked` marks a file whose links have ended. */
+  files: { kind: 'durable', path: /^(\w\w\/)?([\w-]+-)?[\da-f-]{36}(\.\d+)?(\.unlinked)?$/ },
   uploads: { kind: 'temporary', path: /^\w\w\/[\w-]+\.\d+\.part(\.\w+)*$/ },
   /** In a directory, the pieces of an upload belong to `uploads`. */
   pieces: { kind: 'temporary', path: /^pieces\// },
