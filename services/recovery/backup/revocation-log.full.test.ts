@@ -400,6 +400,15 @@ describe('the revocation log', () => {
     assert.equal(listKinds({ entries: entries.slice(3) }), 'removed later');
   });
 
+  it('reads the recovered epoch without a backup of it, although the copy was started after the log ended', async () => {
+    const original = startCopier();
+    await copy('removed', original);
+    await original.stop();
+    const sinceMs = time.nowMs() + 60_000;
+    const log = await readRevocationLog({ backups: open(), sinceMs, epoch: 1 });
+    assert.equal(listKinds(log), 'removed');
+  });
+
   it('rejects a practice copy that ran at the same time, unless it is ignored or ended earlier', async () => {
     const original = startCopier();
     await copy('first', original);

@@ -28,13 +28,15 @@ export interface RevocationSources {
   readonly database?: Database | undefined;
   /** The time of the restored state. The log must reach back to it. Defaults to the time of the newest backup. */
   readonly sinceMs?: number | undefined;
+  /** The epoch of the restored state. Its log is read even if a start on that state has moved `sinceMs` past the log's end. */
+  readonly epoch?: number | undefined;
   /** True if no backup will supply the accounts, so that the log must have the refreshes and new accounts that backups supersede. */
   readonly lacksBackedUpAccounts?: boolean | undefined;
   /** Keeps only each session's highest refresh. The caller must not undo refreshes, as `--ignore-later` does. */
   readonly compactsRefreshes?: boolean | undefined;
 }
 
-type LogStart = Pick<RevocationSources, 'lacksBackedUpAccounts' | 'compactsRefreshes'> & {
+type LogStart = Pick<RevocationSources, 'epoch' | 'lacksBackedUpAccounts' | 'compactsRefreshes'> & {
   readonly sinceMs: number;
 };
 
@@ -98,7 +100,9 @@ async function readEpochs(
   const newest = Math.max(0, ...backedUp);
   const stored = (await listStoredEpochs(backups)).filter(
     ({ epoch, head }) =>
-      backedUp.has(epoch) || (head === undefined ? epoch > newest : head.timeMs >= sinceMs),
+      backedUp.has(epoch) ||
+      epoch === start.epoch ||
+      (head === undefined ? epoch > newest : head.timeMs >= sinceMs),
   );
   assertNoLogFork(stored);
   const epochs = new Set([...backedUp, ...stored.map(({ epoch }) => epoch)]);

@@ -129,7 +129,7 @@ async function readDatabaseState(node: BackupNode): Promise<DatabaseState | unde
 }
 
 async function readAvailableLog(
-  { openBackups }: RecoveryOptions,
+  { openBackups, node }: RecoveryOptions,
   sources: { readonly database: Database | undefined; readonly sinceMs: number },
   unavailable: string[],
 ): Promise<RevocationLog> {
@@ -138,6 +138,7 @@ async function readAvailableLog(
     if (openBackups)
       return await readRevocationLog({
         ...sources,
+        epoch: readIdentity(node).epoch,
         lacksBackedUpAccounts,
         compactsRefreshes: true,
         backups: await openBackups(),
