@@ -37,8 +37,9 @@ export function selectRows(texts: readonly string[] = ['']): typeof ROWS {
 export async function runAged(options: AgedOptions): Promise<Report> {
   const { seed, scale } = options;
   const parent = options.dataset ?? mkdtempSync(join(tmpdir(), 'parley-bench-aged-'));
-  const report: AgedReport = {};
+  const workspaces = new Map<SizeName, Workspace>();
   try {
+    const prepared: [SizeName, string, Dataset][] = [];
     for (const name of options.sizes) {
       const folder = join(parent, `aged-${name}-seed-${seed}-scale-${scale}`);
       const prepare = (): Promise<Dataset> =>
@@ -46,44 +47,44 @@ export async function runAged(options: AgedOptions): Promise<Report> {
       // An older server cannot open a newer server's data.
       const dataset = await (options.dataset ? withOtherSide(options, prepare) : prepare());
       process.stderr.write(`The ${name} workspace has ${dataset.messages} messages.\n`);
-      report[name] = {
-        ...(options.rows === undefined && { [IMPORT_ROW]: dataset.importCost }),
-        ...(await measureWorkspace(folder, dataset, options)),
-      };
+      prepared.push([name, folder, dataset]);
     }
-    return report;
+    for (const [name, folder, dataset] of prepared) {
+      const clients = new Clients(await startOnDataset(folder), new Meter());
+      workspaces.set(name, Object.assign(clients, dataset, { startedMs: performance.now() }));
+      await clients.signIn('login', dataset.serviceToken);
+      await clients.meter.waitUntilIdle(2000);
+    }
+    return await measureRows(workspaces, options);
   } finally {
+    if (options.profile !== undefined) await finishProfiles(options.profile);
+    for (const { server } of workspaces.values()) await server.stop();
     if (options.dataset === undefined) rmSync(parent, { recursive: true, force: true });
   }
 }
 
-async function measureWorkspace(
-  folder: string,
-  dataset: Dataset,
+/** The workspaces take turns in each row, because a shared host changes its speed within minutes. */
+async function measureRows(
+  workspaces: ReadonlyMap<SizeName, Workspace>,
   { rows, profile }: AgedOptions,
-): Promise<Record<string, Cost>> {
-  const server = await startOnDataset(folder);
-  const clients = new Clients(server, new Meter());
-  const workspace = Object.assign(clients, dataset, { startedMs: performance.now() });
-  const costs: Record<string, Cost> = {};
-  try {
-    await workspace.signIn('login', dataset.serviceToken);
-    await workspace.meter.waitUntilIdle(2000);
-    workspace.meter.waitsForIdle = profile === undefined;
-    if (profile !== undefined) setRecording(profile, true);
-    for (const row of selectRows(rows))
+): Promise<AgedReport> {
+  const report: Partial<Record<SizeName, Record<string, Cost>>> = {};
+  for (const [name, { importCost, meter }] of workspaces) {
+    report[name] = rows === undefined ? { [IMPORT_ROW]: importCost } : {};
+    meter.waitsForIdle = profile === undefined;
+  }
+  if (profile !== undefined) setRecording(profile, true);
+  for (const row of selectRows(rows))
+    for (const [name, workspace] of workspaces)
       try {
-        costs[row.name] = await measureRow(workspace, row);
-        process.stderr.write(`  ${row.name}: ${JSON.stringify(costs[row.name])}\n`);
+        const cost = await measureRow(workspace, row);
+        report[name] = { ...report[name], [row.name]: cost };
+        process.stderr.write(`  ${row.name} (${name}): ${JSON.stringify(cost)}\n`);
       } catch (error) {
-        process.stderr.write(`  ${row.name} FAILED: ${String(error)}\n`);
+        process.stderr.write(`  ${row.name} (${name}) FAILED: ${String(error)}\n`);
         process.exitCode = 1;
       }
-    return costs;
-  } finally {
-    if (profile !== undefined) await finishProfiles(profile);
-    await server.stop();
-  }
+  return report;
 }
 
 async function measureRow(w: Workspace, { run, isJob }: (typeof ROWS)[number]): Promise<Cost> {

@@ -57,7 +57,7 @@ const READS: Rows = {
   'REST: Threads': (w) => w.rest('heavy', 'threads'),
   'REST: Activity': (w) => w.rest('heavy', 'activity'),
   'REST: channel details': (w) => w.rest('ordinary', general(w)),
-  'REST: receipts of a message': (w) => w.rest('ordinary', `${general(w)}/messages/${w.size.general}/receipts`),
+  'REST: receipts of a message': readReceipts,
   'REST: page of members': (w) => w.rest('ordinary', `${general(w)}/members`),
   'REST: members by name': (w) => w.rest('ordinary', `${general(w)}/members:search?query=ordinary`),
   'REST: users by name': (w) => w.rest('ordinary', 'users?query=heavy'),
@@ -110,7 +110,7 @@ const JOBS: Rows = {
   'CLI: first backup': (w) => writeOutput(w, ['backup', 'to'], 'backups'),
   'CLI: erase an ordinary user': (w) => erase(w, 'leaver'),
   'CLI: retention of the oldest tenth': applyRetention,
-  'CLI: restart': (w) => w.server.restart('SIGTERM'),
+  'CLI: start': start,
   'CLI: restore': restore,
 };
 
@@ -120,6 +120,22 @@ export const ROWS: readonly { name: string; run: Rows[string]; isJob: boolean }[
   ...WRITES,
   ...JOBS,
 }).map(([name, run]) => ({ name, run, isJob: name in JOBS }));
+
+async function readReceipts(w: Workspace): Promise<void> {
+  const { messages } = await w.rest<{ messages: [{ sequence: number }] }>(
+    'ordinary',
+    `${general(w)}/messages?limit=1`,
+  );
+  w.meter.reset();
+  await w.rest('ordinary', `${general(w)}/messages/${messages[0].sequence}/receipts`);
+}
+
+/** The stop is not measured, because the CPU time of an exited PostgreSQL can vanish from the total. */
+async function start(w: Workspace): Promise<void> {
+  await w.server.shutDown();
+  w.meter.reset();
+  await w.server.restart('SIGTERM');
+}
 
 async function changeMessage(
   w: Workspace,
